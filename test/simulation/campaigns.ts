@@ -64,9 +64,14 @@ export const FAULT_CAMPAIGNS: readonly Campaign[] = [
     seeds: 30,
   },
   {
-    title: 'B1 to B3: messages keep their order, and requests run at most once',
+    title: 'B1 to B3, B9: messages keep their order and follow writes, and requests run at most once',
     options: '--bus --minutes 2',
     seeds: 30,
+  },
+  {
+    title: 'S16: one wrong clock changes no expiry',
+    options: '--store --minutes 2 --scenarios wrongClock',
+    seeds: 20,
   },
   {
     title: 'leadership, registers, jobs and schedules with a list of voters',

@@ -107,6 +107,8 @@ function sendOverLine<Part extends object>(
 ): Part {
   return new Proxy(real, {
     get(_, name) {
+      // Entries must expire in virtual time.
+      if (part === 'store' && name === 'readClock') return undefined;
       const member: unknown = Reflect.get(own, name) ?? Reflect.get(real, name);
       if (typeof member !== 'function' || name === 'follow' || name === 'listen') return member;
       return (...args: unknown[]): unknown => {

@@ -65,6 +65,7 @@ export { StoreValue } from './wire/codecs/store-value.js';
 // Parts of the module.
 export { applicationVersion } from './nest/options/application-name.js';
 export type { LeaderAttempt } from './nest/leadership/leadership.js';
+export { StoreClock } from './nest/coordination/store-clock.js';
 export { ClusterClock } from './nest/coordination/cluster-clock.js';
 export * as jobRecords from './nest/crons/storing/keys-and-encoding.js';
 export * as busParts from './nest/bus/bus-parts.js';

@@ -48,6 +48,7 @@ import {
   findUnreadWrites,
 } from './runs.js';
 import { findBrokenPostponements, findHeldUpTenants } from './tenants.js';
+import { findOvertakenWrites, findWrongExpiries } from './tickets.js';
 import { findDisabledRuns, findLostTicks, findPausedRuns, findRepeatedTicks } from './ticks.js';
 import { findEndedPoll, findLostTimers, findOvertakenTimers, findWrongTimers } from './timers.js';
 import {
@@ -68,6 +69,8 @@ const WRONGS = [
   findRunsWithoutLease,
   findCrowdedRuns,
   findUnreadWrites,
+  findOvertakenWrites,
+  findWrongExpiries,
   findPausedRuns,
   findDisabledRuns,
   findWrongTimers,

@@ -34,6 +34,20 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     fault: 'a run lacks the write',
     seed: 2,
   },
+  'the store follows the clock of its node': {
+    file: `${NEST}/coordination/store-clock.ts`,
+    from: 'this.agreed = this.engine',
+    to: 'this.agreed = PLANTED ? this.own : this.engine',
+    fault: 'an entry expires at a wrong time',
+    seed: 1,
+  },
+  'a message waits for no write': {
+    file: 'core/src/planes/bus/held-messages.ts',
+    from: 'if (!isWriteMark(mark)',
+    to: '$& || PLANTED',
+    fault: 'a message overtakes a write',
+    seed: 1,
+  },
   'a crashed run leaves no row': {
     file: 'protocol/src/jobs/ended-runs.ts',
     from: '!isSameClaim(record?.run, before.run)',

@@ -4,6 +4,9 @@ import type { Act, Ending, Job, Story, Trouble } from './story.js';
 /** The status of a process is at most this old. */
 export const STATUS_MS = 2_000;
 
+/** The time to live of a ticket. A wrong clock may differ by more. */
+export const TICKET_MS = 20_000;
+
 /** What deploys change. */
 export interface Code {
   /** The job `report` has been renamed so many times. */
@@ -87,6 +90,9 @@ export type Fact =
   | { readonly type: 'skewed'; readonly byMs: number; readonly until: number }
   /** The engine has lost what was written since then. */
   | { readonly type: 'forgot'; readonly since: number }
+  | { readonly type: 'issued'; readonly key: string; readonly since: number }
+  /** The tickets that a node has when it hears of the ticket `cause`. */
+  | { readonly type: 'checked'; readonly cause: string; readonly keys: readonly string[] }
   | { readonly type: 'led'; readonly token: number }
   | { readonly type: 'balanced'; readonly token: number; readonly since: number }
   | { readonly type: 'aborted'; readonly run: string; readonly code: string }

@@ -1,7 +1,7 @@
 /** The parts of an engine without a node around them. They end with their test. */
 import { setMaxListeners } from 'node:events';
 import type { EngineConnection, StoreEngine } from '@nest-cluster/core';
-import { MirrorStore, NODE_RUNTIME } from '@nest-cluster/core/internal';
+import { MirrorStore, StoreClock } from '@nest-cluster/core/internal';
 import { until } from '../../support/until.js';
 import type { Scope } from './nodes.js';
 
@@ -36,7 +36,9 @@ export async function mirrorOf(
 ): Promise<MirrorStore> {
   const ignore = (): undefined => undefined;
   const limits = { maxValueBytes: 1_000_000, writeTimeoutMs, writesMax: 10_000 };
-  const mirror = new MirrorStore('the engine', engine, limits as never, ignore as never, NODE_RUNTIME);
+  const clock = new StoreClock();
+  clock.settle();
+  const mirror = new MirrorStore('the engine', engine, limits as never, ignore as never, clock);
   mirror.start({ name: 'a' } as never, { changed: ignore, ready: ignore, lagging: ignore } as never);
   scope.defer(() => mirror.stop());
   await until('the mirror has the entries', () => mirror.isReady);

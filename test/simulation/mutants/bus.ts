@@ -1,4 +1,4 @@
-/** Mutants of the bus (B1 to B3). */
+/** Mutants of the bus (B1 to B3, B9). */
 import type { Mutant } from './mutant.js';
 
 /** The bus belongs to the core, not to the protocol. */
@@ -20,6 +20,22 @@ export const BUS_MUTANTS: readonly Mutant[] = [
     find: 'recipient.waiting = [];',
     replace: '',
     scenarios: ['brokenLinks'],
+  },
+  {
+    fault: 'a mesh does not report the messages that a broken link has lost',
+    breaks: ['B1'],
+    file: `${CORE}/planes/bus/message-bus.js`,
+    find: 'this.returning?.unlinked(incarnation);',
+    replace: '',
+    scenarios: ['brokenLinks'],
+  },
+  {
+    fault: 'a message overtakes the writes of its sender',
+    breaks: ['B9'],
+    file: `${CORE}/planes/bus/held-messages.js`,
+    find: 'if (!has(held.mark))',
+    replace: 'if (false)',
+    scenarios: [],
   },
   {
     fault: 'the bus repeats a request by key that may have run',

@@ -3,6 +3,14 @@ import type { Mutant } from './mutant.js';
 
 export const STORE_MUTANTS = [
   {
+    fault: 'a starting node removes entries by its own clock',
+    breaks: ['S16'],
+    file: 'store/core.js',
+    find: 'this.config.knowsTime?.() === false',
+    replace: 'false',
+    scenarios: ['wrongClock'],
+  },
+  {
     fault: 'a node has caught up when a quorum has answered, before the writes have arrived',
     breaks: ['S11'],
     file: 'store/replication/catch-up.js',
@@ -147,7 +155,7 @@ export const STORE_MUTANTS = [
     fault: 'expired entries are never removed',
     breaks: ['S5', 'T3'],
     file: 'store/replica.js',
-    find: 'core.state.entries.expire(wall, EXPIRIES_PER_TICK);',
+    find: 'core.state.entries.expire(core.expiredUpTo, EXPIRIES_PER_TICK);',
     replace: '',
     scenarios: ['concurrentWrites'],
   },

@@ -44,7 +44,10 @@ export class BusNode {
     this.entries = new parts.EphemeralEntries();
     this.wait = new parts.LeaderWait(() => this.leader !== null, runtime);
     const handlers = new parts.TopicHandlers(this.entries, {
-      missed: (_topic, from) => checker.congested.has(from.incarnation) || dropped(),
+      missed: (topic, from) => {
+        if (topic !== '*' && !checker.congested.has(from.incarnation)) dropped();
+        checker.noteReport(from.incarnation, self.incarnation);
+      },
       stalled: () => {},
       resumed: () => {},
     });
@@ -53,8 +56,10 @@ export class BusNode {
       ...common,
       topic: 'news',
       concurrency: 1,
-      handle: ({ from, body }) =>
-        work().then(checker.received(from.incarnation, self.incarnation, Number(body))),
+      handle: ({ from, body }) => {
+        checker.checkWrites(from.incarnation, self.incarnation, Number(body));
+        return work().then(checker.received(from.incarnation, self.incarnation, Number(body)));
+      },
     });
     handlers.add({
       ...common,
@@ -67,10 +72,16 @@ export class BusNode {
         return work().then(() => body);
       },
     });
+    const writes = new parts.AwaitedWrites();
+    writes.setCounter('engine', {
+      own: () => checker.lastWrite(self.incarnation),
+      reached: (from) => checker.lastCopied(from, self.incarnation),
+    });
     this.bus = new parts.MessageBus({
       self,
       links,
       handlers,
+      writes,
       bodyBytesMax: 1_024,
       traceparent: () => '',
       runtime,
@@ -104,7 +115,9 @@ export class BusNode {
     const runtime = this.process.main.thread;
     const [id, since, kind] = [++checker.lastId, runtime.mono(), pick(['name', 'key', 'leader'], random)];
     const to = pick(bus.nodes(), random) ?? bus.self;
-    if (random() < 0.5) bus.publish('news', id, true);
+    const isPublished = random() < 0.5;
+    checker.noteSent(bus.self.incarnation, id, isPublished);
+    if (isPublished) bus.publish('news', id, true);
     else bus.post(to, 'news', id);
     const ask = { topic: 'work', timeoutMs: TIMEOUT_MS, signal: undefined };
     const request = (): Promise<unknown> => {

@@ -85,6 +85,7 @@ export class BusRun implements StoreRun, Checker {
       return;
     }
     this.healing = undefined;
+    this.checker.checkReports();
   }
 
   private unmetRule({ process, pending, lastLed }: BusNode, lastId: number): string | undefined {

@@ -54,7 +54,12 @@ export class EngineProcess {
         },
         sessionMs: 10_000,
         rememberMs: 60_000,
-        bus: { handlers: this.createHandlers(entries), bodyBytesMax: 65_536, traceparent: () => '' },
+        bus: {
+          handlers: this.createHandlers(entries),
+          writes: new busParts.AwaitedWrites(),
+          bodyBytesMax: 65_536,
+          traceparent: () => '',
+        },
         entries,
         table: this.table,
         runtime,

@@ -14,6 +14,7 @@ import { Phase } from './phase.js';
 import { Memory } from './memory.js';
 import type { StoreImplementation } from './store-implementation.js';
 import type { StoreChecker } from './store-checker.js';
+import { StoreClocks } from './store-clocks.js';
 import { StoreNode } from './store-node.js';
 import { drawSettings, type FleetSettings } from './store-settings.js';
 import type { Operation } from './operations.js';
@@ -30,6 +31,7 @@ export class StoreFleet implements Checker {
   readonly network: Network;
   readonly disks: Disks | undefined;
   private readonly registerNetwork: Network;
+  private readonly clocks: StoreClocks | undefined;
   phase: Phase;
   /** The latest time of any wall clock so far. Any node may have removed entries that expired before it. */
   wallMax = 0;
@@ -50,6 +52,7 @@ export class StoreFleet implements Checker {
     this.network = new Network(world.scheduler, world.conditions);
     this.registerNetwork = new Network(world.scheduler, world.conditions, true);
     world.trace?.fault(0, `store ${JSON.stringify(this.settings)}`);
+    this.clocks = world.settings.scenarios?.includes('wrongClock') ? new StoreClocks(world) : undefined;
     this.look();
   }
 
@@ -97,6 +100,7 @@ export class StoreFleet implements Checker {
         implementation.valueOf(text)
       );
     };
+    const time = this.clocks?.add(process);
     const machine = implementation.createReplica({
       self: process.info,
       options: settings.options,
@@ -104,6 +108,7 @@ export class StoreFleet implements Checker {
       ...(voters && { voters }),
       isCounted: (voters ?? world.settings.size) !== undefined,
       ...(settings.union && { resolver }),
+      ...(time && { knowsTime: () => time.isKnown }),
     });
     return new StoreNode(
       process,
@@ -113,6 +118,7 @@ export class StoreFleet implements Checker {
         network,
         list: this.world.voting?.list,
         registerNetwork: this.registerNetwork,
+        time,
         trace: world.trace,
         isDiscoveryComplete: implementation.isDiscoveryComplete,
         options: settings.options,
@@ -149,7 +155,7 @@ export class StoreFleet implements Checker {
 
   /** A call from a listener in the application, which runs within a turn of the main thread. */
   askNow(node: StoreNode, kind: Operation['kind'], key: string, ack: Operation['ack'], ttlMs = 0): void {
-    const expiresAt = ttlMs === 0 ? 0 : Math.floor(node.host.wall()) + ttlMs;
+    const expiresAt = ttlMs === 0 ? 0 : Math.floor(node.wall()) + ttlMs;
     const seen = kind === 'clear' ? this.allWords(node) : this.visible(node, key);
     const { drops } = node;
     const at = this.world.scheduler.now;
@@ -165,14 +171,14 @@ export class StoreFleet implements Checker {
   }
 
   /** The words that a read of this key returns on this node. */
-  visible(node: StoreNode, key: string, wall = node.host.wall()): string[] {
+  visible(node: StoreNode, key: string, wall = node.wall()): string[] {
     const entry = node.machine.lookup(key);
     if (entry?.value === undefined || (entry.expiresAt !== 0 && entry.expiresAt <= wall)) return [];
     return this.wordsOf(entry.value);
   }
 
   /** All visible entries of a node that have not expired at `wall`. */
-  content(node: StoreNode, wall = node.host.wall()): Map<string, string> {
+  content(node: StoreNode, wall = node.wall()): Map<string, string> {
     const content = new Map<string, string>();
     for (const [key, { value, expiresAt }] of node.machine.entries())
       if (value !== undefined && (expiresAt === 0 || expiresAt > wall))
@@ -218,8 +224,7 @@ export class StoreFleet implements Checker {
     if (effect.type === 'change') {
       const { change } = effect;
       // A clock may be ahead for a shorter time than the interval between two checks.
-      if (change.type === 'deleted' && change.expired)
-        this.wallMax = Math.max(this.wallMax, node.host.wall());
+      if (change.type === 'deleted' && change.expired) this.wallMax = Math.max(this.wallMax, node.wall());
       if (change.type === 'written' && this.phase.isCurrent(change.key))
         this.memoryOf(node).show(this.wordsOf(change.value), this.world.scheduler.now);
       for (const checker of this.checkers) checker.changed?.(node, change);

@@ -3,7 +3,7 @@
  * the events of its own control plane.
  */
 import { ReplicaDriver, DiscoveryWait, messageOf } from '@nest-cluster/core/internal';
-import type { DiskDriver, DrivenReplica, ReplicaNews } from '@nest-cluster/core/internal';
+import type { DiskDriver, DrivenReplica, ReplicaNews, StoreClock } from '@nest-cluster/core/internal';
 import { createRegisters, REGISTER_DEFAULTS } from '@nest-cluster/protocol';
 import type {
   Incarnation,
@@ -34,6 +34,8 @@ export interface StoreContext {
   readonly network: Network;
   /** The registers need links that lose no frames. */
   readonly registerNetwork: Network;
+  /** Default: the wall clock of the host. */
+  readonly time?: StoreClock | undefined;
   readonly trace?: Trace | undefined;
   readonly isDiscoveryComplete: StoreImplementation['isDiscoveryComplete'];
   readonly options: StoreOptions;
@@ -91,7 +93,7 @@ export class StoreNode {
         links: this.links.links,
         options,
         voters,
-        runtime: main.thread,
+        runtime: context.time?.runtime ?? main.thread,
         disk,
         callRegister: (operation, _timeoutMs, settle) => this.registers.call(operation, settle),
       },
@@ -124,6 +126,12 @@ export class StoreNode {
     return this.info.name.split('@')[0] ?? this.info.name;
   }
 
+  /** The time by which this node removes entries. */
+  wall(): number {
+    const { time } = this.context;
+    return time === undefined ? this.host.wall() : time.isKnown ? time.runtime.wall() : 0;
+  }
+
   /** Other nodes that are up or linked, according to the inputs of the replica. */
   present(): NodeInfo[] {
     return [...new Map([...this.up, ...this.linked]).values()];
@@ -136,7 +144,13 @@ export class StoreNode {
 
   /** Whether an application could call the store now. */
   get isResponsive(): boolean {
-    return !this.ended && !this.halted && this.process.main.thread.isIdle && !this.process.leaving;
+    return (
+      this.wall() > 0 &&
+      !this.ended &&
+      !this.halted &&
+      this.process.main.thread.isIdle &&
+      !this.process.leaving
+    );
   }
 
   /** Returns the same object until the next step of the replica. */

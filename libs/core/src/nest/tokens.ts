@@ -6,6 +6,8 @@ export const CLUSTER_OPTIONS = Symbol('CLUSTER_OPTIONS');
 export const RESOLVED_OPTIONS = Symbol('RESOLVED_OPTIONS');
 /** `Runtime`: the clocks, timers and random numbers of this node. */
 export const RUNTIME = Symbol('RUNTIME');
+/** Like `RUNTIME`, with the time of the store as its wall clock. */
+export const STORE_RUNTIME = Symbol('STORE_RUNTIME');
 /** Receives each instance with cluster event handlers that Nest creates. */
 export const HANDLER_INSTANCES = Symbol('HANDLER_INSTANCES');
 /** `Backend`: the mesh, or an engine. */

@@ -1,4 +1,5 @@
 // What features need from a backend.
+export { AwaitedWrites, type WriteCounter } from './bus/awaited-writes.js';
 export {
   callRegister,
   type Membership,

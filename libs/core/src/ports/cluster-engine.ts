@@ -50,11 +50,6 @@ export type EngineSpaceName = 'store' | 'members' | 'locks';
 export interface EngineSpace extends StoreEngine {
   /** Returns the latest revision and the era, with one small request. */
   head(signal: AbortSignal): Promise<StoreEngineHead>;
-  /**
-   * Only for an engine whose revisions follow its clock: returns that clock, in microseconds since 1970. No later write has a smaller
-   * revision. Fencing tokens then do not run ahead of the clock.
-   */
-  readClock?(signal: AbortSignal): Promise<number>;
   /** Optional. Returns the entries that exist for up to 1,001 keys, with one request. Without it, a search for permits lists all locks. */
   readMany?(keys: readonly string[], signal: AbortSignal): Promise<readonly StoreEngineEntry[]>;
 }

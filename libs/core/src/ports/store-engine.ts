@@ -133,6 +133,11 @@ export interface StoreEngine {
   ): Promise<readonly string[]>;
   /** Optional. Resolves with undefined if the system has no limit. Caches and rate limits give way before it is reached. */
   memory?(signal: AbortSignal): Promise<StoreEngineMemory | undefined>;
+  /**
+   * Only for an engine whose revisions follow its clock: returns that clock, in microseconds since 1970. No later write has a smaller
+   * revision. Entries then expire by this clock, and fencing tokens do not run ahead of it.
+   */
+  readClock?(signal: AbortSignal): Promise<number>;
   /** Returns the current entry; undefined if there is none. */
   read(key: string, signal: AbortSignal): Promise<StoreEngineEntry | undefined>;
   /**

@@ -204,8 +204,6 @@ export interface StoreLoss {
 export interface StorePeers {
   /** This node deletes the expired entries that their writers have left. */
   isCleaner(): boolean;
-  /** How far the clock of this node is ahead of the others, in milliseconds. Undefined while it still learns them. */
-  measureClockLead(): number | undefined;
   /** Answers the `awaitCopies` of other nodes with this function. */
   serve(catchUp: () => Promise<void>): void;
   /** Resolves when each member that is up has all earlier writes. Rejects with `CLUSTER_QUORUM_UNAVAILABLE`. */

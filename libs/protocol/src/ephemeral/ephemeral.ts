@@ -70,6 +70,10 @@ class Ephemeral implements EphemeralMachine {
     return this.own.fits(key, value);
   }
 
+  versionOf(incarnation: Incarnation): number {
+    return (incarnation === this.self ? this.own : this.remotes.get(incarnation)?.state)?.version ?? 0;
+  }
+
   entriesOf(incarnation: Incarnation): ReadonlyMap<string, EphemeralValue> {
     if (incarnation === this.self) return this.own.entries;
     return this.remotes.get(incarnation)?.state.entries ?? NOTHING;

@@ -102,6 +102,8 @@ export interface EphemeralMachine {
   nextDeadline(): number;
   /** True if this node may write the entry without exceeding its limit. */
   fits(key: string, value: EphemeralValue): boolean;
+  /** Grows with each change of the entries of this node or another one; 0 if they are unknown. */
+  versionOf(incarnation: Incarnation): number;
   /** Visible entries of a node; empty if it is not up. */
   entriesOf(incarnation: Incarnation): ReadonlyMap<string, EphemeralValue>;
 }

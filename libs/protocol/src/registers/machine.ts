@@ -152,6 +152,8 @@ export interface Comparison {
 export type RegisterInput =
   /** The first input of a node with a disk. */
   | { readonly type: 'load'; readonly stored: StoredRegisters }
+  /** From now on, `wall` is the time of the cluster. It comes before the first leader, because the loaded entries age by it (S16). */
+  | { readonly type: 'timeKnown' }
   | { readonly type: 'disk'; readonly news: DiskNews }
   /** The election knows of this token. The disk must reserve the next ones (R3). */
   | { readonly type: 'reserve'; readonly token: number }

@@ -26,6 +26,8 @@ export class Persistence {
   hasDamagedFiles = false;
   private state: 'working' | 'failed' | 'rewriting' = 'working';
   private readonly changed = new Set<string>();
+  /** The entries whose ages only the clock of this node has given. */
+  private loaded: readonly StoredRegister[] = [];
   private isOutstanding = false;
   private wantedLimit = 0;
   private sent: StoredHead | undefined;
@@ -76,7 +78,8 @@ export class Persistence {
     this.reserve(Math.max(this.tokenMin, Math.floor(now.wall)));
     if (head?.position === undefined) return;
     for (const { key, register, writtenAt = now.wall } of registers)
-      table.apply({ key, register, ageMs: Math.max(0, now.wall - writtenAt) });
+      table.apply({ key, register, ageMs: this.ageSince(writtenAt) });
+    this.loaded = [...registers].filter(({ writtenAt }) => writtenAt !== undefined);
     this.changed.clear();
     table.position = head.position;
     table.lineage = head.lineage;
@@ -87,6 +90,13 @@ export class Persistence {
     // The leader of that term may still lead.
     context.promised = head.position.term - 1;
     context.since = 'peerLost';
+  }
+
+  correctAges(): void {
+    const { table, now } = this.context;
+    for (const { key, register, writtenAt = now.wall } of this.loaded)
+      if (table.all.get(key) === register) table.writtenAt.set(key, now.mono - this.ageSince(writtenAt));
+    this.loaded = [];
   }
 
   reserve(token: number): void {
@@ -142,6 +152,11 @@ export class Persistence {
   private get directory(): string {
     const { config, table, self } = this.context;
     return config.list || table.isLoaded ? homeOf(self) : directoryFrom(self);
+  }
+
+  private ageSince(writtenAt: number): number {
+    const { now } = this.context;
+    return Math.max(0, now.wall - writtenAt);
   }
 
   /** Only entries age during a stop (R7). A wall clock that has jumped must not end a lock. */

@@ -95,6 +95,11 @@ export class Core {
     );
   }
 
+  /** Entries whose expiry is not later are removed. Other nodes take a removal for a delete, so it needs the time of the cluster (S16). */
+  get expiredUpTo(): number {
+    return this.config.knowsTime?.() === false ? 0 : this.now.wall;
+  }
+
   get self(): Replica {
     return this.state.origins.self.replica;
   }

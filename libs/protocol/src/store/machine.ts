@@ -59,6 +59,8 @@ export interface ReplicaConfig {
   readonly resolver?: Resolver;
   /** Whether anything receives `change` effects of writes at the moment. If not, none are created. Default: always. */
   readonly isObserved?: (key: string) => boolean;
+  /** Whether `wall` of the steps is the time of the cluster yet. No entry expires before (S16). Default: always. */
+  readonly knowsTime?: () => boolean;
 }
 
 /** Inputs of a replica. */
@@ -340,6 +342,8 @@ export interface StoreMachine {
   cache(key: string, value: ReadValue): void;
   /** The stored entry of a key. The caller checks `expiresAt`. */
   lookup(key: string): (Entry & { readonly writer: Replica }) | undefined;
+  /** No entry expires before this time. */
+  readonly nextExpiry: number;
   /** Number of the writes and deletes of this node that have been applied here. */
   counterOf(node: Incarnation): number;
   /** True if the replica would apply a write of this level, although the nodes that it reaches cannot acknowledge it (S15). */

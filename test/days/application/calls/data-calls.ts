@@ -2,10 +2,10 @@
 import { ok } from 'node:assert/strict';
 import { promisify } from 'node:util';
 import { ClusterKeyv } from '@nest-cluster/cache';
-import { ClusterStore } from '@nest-cluster/core';
+import { ClusterBus, ClusterStore, OnClusterMessage, type ClusterMessage } from '@nest-cluster/core';
 import { ClusterSessions } from '@nest-cluster/session';
 import { Inject, Injectable } from '@nestjs/common';
-import type { Call, DataVerb, Note } from '../../story/notes.js';
+import { TICKET_MS, type Call, type DataVerb, type Note } from '../../story/notes.js';
 import { WORLD, type Surroundings } from '../surroundings.js';
 
 const WEEK_MS = 7 * 86_400_000;
@@ -21,6 +21,7 @@ export class DataCalls implements Record<DataVerb, (call: Call) => unknown> {
   constructor(
     @Inject(WORLD) private readonly world: Surroundings,
     private readonly store: ClusterStore,
+    private readonly bus: ClusterBus,
   ) {
     this.cache = new ClusterKeyv(store);
   }
@@ -44,8 +45,14 @@ export class DataCalls implements Record<DataVerb, (call: Call) => unknown> {
     return ids.length;
   }
 
-  async set({ key }: Call): Promise<void> {
+  async set({ key, id }: Call): Promise<void> {
+    this.issueTicket(`ticket-${id}`).catch(() => undefined);
     await this.store.set(key, true);
+  }
+
+  @OnClusterMessage('ticket')
+  checkTickets({ body: cause }: ClusterMessage<string>): void {
+    if (this.store.ready) this.world.note({ type: 'checked', cause, keys: [...this.store.keys('ticket-*')] });
   }
 
   delete({ key }: Call): Promise<unknown> {
@@ -110,6 +117,13 @@ export class DataCalls implements Record<DataVerb, (call: Call) => unknown> {
       () => this.world.note({ type: 'wrote', run, stamp }),
       () => undefined,
     );
+  }
+
+  private async issueTicket(key: string): Promise<void> {
+    const since = this.world.now();
+    await this.store.set(key, true, { ttl: TICKET_MS });
+    this.world.note({ type: 'issued', key, since });
+    this.bus.publish('ticket', key);
   }
 
   private get sessions(): ClusterSessions {

@@ -28,7 +28,7 @@ export function harmless(fleet: StoreFleet): StoreChecker {
     },
     changed(node, { type, key }) {
       const expiresAt = type === 'written' ? node.machine.lookup(key)?.expiresAt : 0;
-      if (expiresAt && expiresAt <= Math.min(node.info.startedAt, node.host.wall()))
+      if (expiresAt && expiresAt <= Math.min(node.info.startedAt, node.wall()))
         fleet.violate('R7', `${node.name} reports ${key}, which expired before its start`);
     },
     converged() {

@@ -1,5 +1,5 @@
 /**
- * S5: an expired entry disappears soon, by the wall clock of each node. The node reports this once, and the entry does not
+ * S5: an expired entry disappears soon, by the time of each node. The node reports this once, and the entry does not
  * return.
  */
 import type { StoreFleet } from '../fleet.js';
@@ -16,11 +16,11 @@ export function expiry(fleet: StoreFleet): StoreChecker {
 
   function hasRunOut(node: StoreNode, word: string): boolean {
     const until = fleet.operations.writes.get(word)?.expiresAt ?? 0;
-    return until !== 0 && until <= node.host.wall();
+    return until !== 0 && until <= node.wall();
   }
 
   function isOverdue({ node, entries }: Snapshot): boolean {
-    const wall = node.host.wall();
+    const wall = node.wall();
     return entries.some(
       ([, { value, expiresAt }]) => expiresAt !== 0 && expiresAt <= wall && value !== undefined,
     );

@@ -22,6 +22,7 @@ import {
   longCut,
 } from './traffic.js';
 import { manyWriters } from './writers.js';
+import { wrongClock } from './wrong-clock.js';
 
 /** `isStrict`: also draw scenarios that combine faults. Without it, they must be requested by name. */
 export function storeScenarios(
@@ -58,6 +59,7 @@ export function storeScenarios(
     ...keepScenarios(fleet, clients, outcomes, weight / 2),
     keepAfterShortCut(fleet, clients, weight / 2),
     shortCut(fleet, clients, weight / 2),
+    wrongClock(fleet),
     ...(fleet.disks ? stopScenarios(fleet, fleet.disks, clients, outcomes) : []),
   ];
 }

@@ -1,5 +1,6 @@
 /** Connects the bus with the decorated methods of the application, and with the life of its node. */
 import { Inject, Injectable } from '@nestjs/common';
+import { bySeniority } from '@nest-cluster/protocol';
 import { EphemeralEntries, LEAVING_TOPIC, isHousekeeping, STARTING_TOPIC } from '../../planes/index.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
@@ -49,7 +50,15 @@ export class BusLifecycle {
     const wait = waitForOpen('messages and requests', unfinished, bus.runtime);
     const endStarting = bus.handle(STARTING_TOPIC, () => undefined);
     let stay: (() => void) | undefined;
+    let incarnations = 0;
     node.register('requests', {
+      connect: () => incarnations++,
+      // The application has been outside of the cluster, and the others take this node for a new one (B1).
+      event: (event) => {
+        const { data } = node.started();
+        if (incarnations < 2 || event.type !== 'nodeUp' || !data.isMember) return;
+        if (bySeniority(event.node, data.bus.self) < 0) data.bus.noteMissed(event.node, '*', 1);
+      },
       machine: entries,
       bound: () => RUNNING_BUSES.set(bus, true),
       opened: () => {

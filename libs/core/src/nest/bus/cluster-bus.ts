@@ -5,6 +5,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, type NodeInfo } from '@nest-cluster/protocol';
 import {
+  AwaitedWrites,
   EphemeralEntries,
   readStream,
   TopicHandlers,
@@ -77,6 +78,8 @@ export class ClusterBus<Topics extends object = object> {
   readonly handlers: TopicHandlers;
 
   /** @internal */
+  readonly writes = new AwaitedWrites();
+  /** @internal */
   readonly gate = new MessageGate();
 
   private readonly inGroups: Groups;
@@ -104,6 +107,7 @@ export class ClusterBus<Topics extends object = object> {
       stalled: (node) => this.logger.warn(`${node.name} does not read: messages to it are dropped`),
       resumed: (node, dropped) => this.logger.log(`${node.name} reads again; it missed ${dropped} messages`),
     });
+    this.writes.setCounter('ephemeral', entries.storeWrites);
     this.inGroups = new Groups(entries, events, runtime);
     this.leaderWait = new LeaderWait(
       () => this.mayFindLeader(),
@@ -114,8 +118,8 @@ export class ClusterBus<Topics extends object = object> {
 
   /**
    * Sends a message to every running node, including this one, and returns at once. Each node gets it at most once, in order for
-   * each sender and topic. A node that is too slow loses messages, and `@OnMessagesMissed()` tells it how many. Throws
-   * `CLUSTER_VALUE_INVALID` or `CLUSTER_VALUE_TOO_LARGE` for a body that cannot be sent.
+   * each sender and topic, and after the writes to the store that this node has awaited. A node that is too slow or cut off loses
+   * messages, and `@OnMessagesMissed()` tells it. Throws `CLUSTER_VALUE_INVALID` or `CLUSTER_VALUE_TOO_LARGE` for a body that cannot be sent.
    */
   publish<Topic extends TopicOf<Topics>>(
     topic: Topic,

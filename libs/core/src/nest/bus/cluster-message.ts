@@ -67,8 +67,8 @@ export class ClusterMessage<Body = unknown> {
 }
 
 /**
- * Messages to this node were lost, because it was too slow or lost its connection to the engine. Rebuild any state that depends on
- * them.
+ * Messages to this node were lost, because it was too slow or lost a connection, or they were handled before its store had the writes of
+ * their sender. Rebuild any state that depends on them.
  */
 export class MessagesMissedEvent {
   readonly type = 'messagesMissed';
@@ -77,7 +77,7 @@ export class MessagesMissedEvent {
     readonly topic: string,
     /** Name of the sender. */
     readonly from: string,
-    /** Number of lost messages. */
+    /** Number of lost messages. With the topic `*`, it is an estimate. */
     readonly missed: number,
     /** Wall clock of this node when it happened, in milliseconds since 1970. */
     readonly at: number,

@@ -1,5 +1,6 @@
 import { ClockWatch } from './clock-watch.js';
 import { ClusterClock } from './cluster-clock.js';
+import { StoreClock } from './store-clock.js';
 import { FakePlane, member, nodeInfo } from '../fakes.fixture.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
@@ -20,7 +21,7 @@ describe('ClockWatch', () => {
     warnings = ClusterWarnings.to({ warn, log: warn });
     const bus = { handlers: { add: jest.fn() }, request: () => Promise.resolve(Date.now() + aheadMs) };
     clock = new ClusterClock();
-    watch = new ClockWatch(bus, warnings, clock);
+    watch = new ClockWatch(bus, warnings, clock, new StoreClock());
     watch.start(plane);
   });
   afterEach(() => {
@@ -48,7 +49,7 @@ describe('ClockWatch', () => {
     const request = (): Promise<number> =>
       new Promise((resolve) => setTimeout(resolve, 8_000, Date.now() + askedAfterMs));
     watch.stop();
-    watch = new ClockWatch({ handlers: { add: jest.fn() }, request }, warnings, clock);
+    watch = new ClockWatch({ handlers: { add: jest.fn() }, request }, warnings, clock, new StoreClock());
     plane.show({ members: [plane.self, other, nodeInfo('third')].map((node) => member(node)) });
     watch.start(plane);
     await jest.advanceTimersByTimeAsync(10_000);

@@ -1,16 +1,17 @@
 /**
- * Warns when another node's wall clock differs from this one's (N7): each node expires entries by its own
- * clock, and the later one of two concurrent writes wins. Assumes that a quick reply took half of the round trip
- * (Cristian 1989).
+ * Reads the wall clocks of other nodes for the times of jobs and of the store, and warns when one differs from this node's (N7).
+ * Assumes that a quick reply took half of the round trip (Cristian 1989).
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { isUp, type Instant, type NodeInfo } from '@nest-cluster/protocol';
+import { bySeniority, isUp, type Instant, type NodeInfo } from '@nest-cluster/protocol';
 import type { TopicHandler } from '../../planes/index.js';
 import { untilAborted } from '../../ports/abort.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { inBackground, NODE_RUNTIME, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { ClusterClock } from './cluster-clock.js';
+import { PEERS_MAX, StoreClock } from './store-clock.js';
+import type { Subscription } from 'rxjs';
 import { OWN_BUS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
@@ -28,6 +29,9 @@ const FIRST_ASK_MS = 1_000;
 /** Further clocks are learned at the slow interval, so a large cluster does not start with a query between each two nodes. */
 const CLOCKS_ENOUGH = 4;
 
+/** The same while calls wait for the time of the store. */
+const URGENT_MS = 50;
+
 /** Stands for the engine among the incarnations. */
 const ENGINE = 'engine';
 
@@ -41,12 +45,16 @@ type ReadClock = (signal: AbortSignal) => Promise<number | undefined>;
 /** The parts of `ClusterBus` that the watch uses. */
 interface AskingBus {
   readonly handlers: Pick<ClusterBus['handlers'], 'add'>;
-  request(target: string, topic: string): Promise<unknown>;
+  request(target: string, topic: string, withStoreTime: true): Promise<unknown>;
 }
 
 @Injectable()
 export class ClockWatch {
   private cancel: Cancel | undefined;
+  private questions: Subscription | undefined;
+  private cancelUrgent: Cancel | undefined;
+  /** The nodes whose answers the store waits for. */
+  private readonly awaited = new Set<string>();
   private asked = 0;
   private readEngine: ReadClock | undefined;
   /** Monotonic time of the next query if all clocks are known. */
@@ -56,25 +64,53 @@ export class ClockWatch {
     @Inject(OWN_BUS) private readonly bus: AskingBus,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
+    @Inject(StoreClock) private readonly storeClock: StoreClock,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    bus.handlers.add({ ...CLOCK_QUERY, handle: () => runtime.wall() });
+    bus.handlers.add({
+      ...CLOCK_QUERY,
+      // A node of 0.8.0 asks without a body, and reads only a number.
+      handle: ({ body }) => (body === true ? [runtime.wall(), storeClock.runtime.wall()] : runtime.wall()),
+    });
   }
 
   start(plane: Pick<ControlPlane, 'view'>, readEngine?: ReadClock): void {
     this.stop();
     this.readEngine = readEngine;
     this.cancel = onGrid(FIRST_ASK_MS, () => this.askDue(plane), inBackground(this.runtime));
+    this.questions = this.storeClock.questions.subscribe(() => this.askUrgently(plane));
+    this.askUrgently(plane);
   }
 
   stop(): void {
     this.cancel?.();
+    this.cancelUrgent?.();
+    this.questions?.unsubscribe();
     this.warnings.clearAll('CLUSTER_CLOCKS_DIFFER');
   }
 
   private askDue(plane: Pick<ControlPlane, 'view'>): void {
+    this.storeClock.checkForStep();
     // Other checks report a node that does not answer.
     for (const other of this.due(plane)) this.ask(other, plane).catch(() => undefined);
+  }
+
+  private askUrgently(plane: Pick<ControlPlane, 'view'>): void {
+    const { storeClock, awaited } = this;
+    this.cancelUrgent?.();
+    if (!storeClock.isAsking || storeClock.followsEngine) return;
+    const others = othersOf(plane);
+    // A node that has not joined yet does not know whether it is alone.
+    if (others.length === 0 && plane.view().state !== 'red') return storeClock.settle();
+    for (const other of others) {
+      const { incarnation } = other;
+      if (awaited.size >= PEERS_MAX || awaited.has(incarnation) || storeClock.hasRead(incarnation)) continue;
+      awaited.add(incarnation);
+      void this.ask(other, plane)
+        .catch(() => undefined)
+        .then(() => awaited.delete(incarnation));
+    }
+    this.cancelUrgent = this.runtime.background(URGENT_MS, () => this.askUrgently(plane));
   }
 
   /** The nodes to ask now: two, because one wrong clock is noticed among three. */
@@ -91,15 +127,23 @@ export class ClockWatch {
     return [...candidates.slice(from), ...candidates.slice(0, from)].slice(0, 2);
   }
 
-  private async ask({ name, incarnation }: NodeInfo, plane: Pick<ControlPlane, 'view'>): Promise<void> {
+  private async ask(node: NodeInfo, plane: Pick<ControlPlane, 'view'>): Promise<void> {
+    const { name, incarnation } = node;
     const sentAt = this.runtime.mono();
-    const theirs = await this.bus.request(name, CLOCK_QUERY.topic);
+    const [theirs, storeTime = theirs] = [await this.bus.request(name, CLOCK_QUERY.topic, true)].flat();
     const answered = this.runtime.clocks();
     const wayMs = (answered.mono - sentAt) / 2;
-    if (typeof theirs !== 'number') return;
+    if (!isTime(theirs) || !isTime(storeTime)) return;
     const aheadMs = theirs + wayMs - answered.wall;
     const others = othersOf(plane).map((other): string => other.incarnation);
     const present = new Set(others);
+    const seniorTime = bySeniority(node, plane.view().self) < 0 ? storeTime : undefined;
+    this.storeClock.learnPeer(
+      incarnation,
+      { wall: theirs, sentAt, answeredAt: answered.mono },
+      seniorTime,
+      present,
+    );
     // Two clocks cannot outvote a wrong one. The engine is asked only then, so that idle nodes cost it nothing.
     if (others.length === 1 && Math.abs(aheadMs) >= EQUAL_MS && (await this.learnEngine(present)))
       present.add(ENGINE);
@@ -140,11 +184,15 @@ export class ClockWatch {
     const side = aheadMs > 0 ? 'ahead of' : 'behind';
     this.warnings.raise(
       'CLUSTER_CLOCKS_DIFFER',
-      `the clock of ${name} is ${Math.round(Math.abs(aheadMs) / 1_000)} s ${side} this node's: entries with a ttl expire at ` +
-        'another time there, and the earlier one of two concurrent writes may win. Synchronize both machines by NTP',
+      `the clock of ${name} is ${Math.round(Math.abs(aheadMs) / 1_000)} s ${side} this node's. ` +
+        'The cluster can outvote one wrong clock, but the application reads it too. Synchronize both machines by NTP',
       { about: name, holds: isThere },
     );
   }
+}
+
+function isTime(value: unknown): value is number {
+  return Number.isFinite(value);
 }
 
 function othersOf(plane: Pick<ControlPlane, 'view'>): readonly NodeInfo[] {

@@ -84,14 +84,6 @@ export class ClusterClock {
     return Math.floor(leadMs);
   }
 
-  /** How far this node's clock is ahead of the median of itself and these nodes, in milliseconds. Of two middle clocks, the slower counts. */
-  measureOwnLead(incarnations: readonly string[], { mono, wall }: Instant = this.runtime.clocks()): number {
-    const offsets = incarnations.flatMap((incarnation) => this.others.get(incarnation) ?? []);
-    const all = [wall, ...offsets.map((offset) => offset + mono)].sort((a, b) => a - b);
-    const leadMs = wall - (all[(all.length - 1) >> 1] ?? wall);
-    return leadMs < SMALL_MS ? 0 : Math.ceil(leadMs);
-  }
-
   /** Then the median is near this clock, too. Jobs read the time at each step, and need no sorting for it. */
   private agreesWithAll(ownOffset: number): boolean {
     for (const offset of this.others.values()) if (Math.abs(offset - ownOffset) >= SMALL_MS) return false;

@@ -3,5 +3,16 @@ import { Registers } from '../../planes/index.js';
 import { Decisions } from './decisions.js';
 import { ClusterClock } from './cluster-clock.js';
 import { ClockWatch } from './clock-watch.js';
+import { StoreClock } from './store-clock.js';
+import { STORE_RUNTIME } from '../tokens.js';
 
-export const COORDINATION: Feature = { providers: [Registers, Decisions, ClusterClock, ClockWatch] };
+export const COORDINATION: Feature = {
+  providers: [
+    Registers,
+    Decisions,
+    ClusterClock,
+    StoreClock,
+    { provide: STORE_RUNTIME, inject: [StoreClock], useFactory: ({ runtime }: StoreClock) => runtime },
+    ClockWatch,
+  ],
+};

@@ -16,6 +16,7 @@ import type { EngineConnection, EngineSpace } from '../../ports/cluster-engine.j
 import { inBackground, type Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { ClockWatch } from '../coordination/clock-watch.js';
+import { StoreClock } from '../coordination/store-clock.js';
 import { RegisterLease } from '../lease-register/register-lease.js';
 import { SharedServer } from '../lease-register/shared-server.js';
 import { ApplicationParts } from '../lifecycle/application-parts.js';
@@ -56,6 +57,7 @@ export class EngineBackend implements Backend {
     @Inject(StoreReporter) private readonly reporter: StoreReporter,
     @Inject(SessionRecords) private readonly sessionRecords: SessionRecords,
     @Inject(ClockWatch) private readonly clocks: ClockWatch,
+    @Inject(StoreClock) private readonly storeClock: StoreClock,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {}
@@ -76,7 +78,8 @@ export class EngineBackend implements Backend {
       connection.space('store'),
       options.store,
       () => NO_LINKS,
-      runtime,
+      this.storeClock,
+      this.bus.writes,
     );
     this.opened = { connection, plane, store };
     if (connection.records)
@@ -135,7 +138,7 @@ export class EngineBackend implements Backend {
     // Instances on Cloud Run share their host name and process id, and the name of a crashed process stays taken for a session.
     const name = options.name ?? otherName(options.fallbackName, drawRandom(runtime));
     const { role, priority, sessionMs, leadership, membership } = options;
-    const bus = { ...options.bus, handlers: this.bus.handlers, traceparent };
+    const bus = { ...options.bus, handlers: this.bus.handlers, writes: this.bus.writes, traceparent };
     return new EngineNode(
       {
         name: name as NodeName,

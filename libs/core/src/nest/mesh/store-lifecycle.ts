@@ -8,11 +8,13 @@ import { Registers, type createDataPlane, type DataPlane } from '../../planes/in
 import type { ClusterView } from '../../ports/control-plane.js';
 import type { StrategyFacts } from '../options/strategy-facts.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
+import { StoreClock } from '../coordination/store-clock.js';
 import { dataPlaneConfig } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { CREATE_DATA_PLANE, OWN_BUS, RESOLVED_OPTIONS, RUNTIME, OWN_LEADERSHIP } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { ConflictResolver } from '../store/conflict-resolver.js';
+import { ConditionalEntries } from '../store/conditional-entries.js';
 import { MirrorStore } from '../store/engine/mirror-store.js';
 import { withoutEntries } from '../store/engine/without-entries.js';
 import { StoreReporter } from '../store/store-reporter.js';
@@ -42,8 +44,11 @@ export class StoreLifecycle {
     @Inject(StoreReporter) private readonly reporter: StoreReporter,
     @Inject(Registers) private readonly registers: Registers,
     @Inject(NodeDisk) private readonly disk: NodeDisk,
+    @Inject(ConditionalEntries) conditional: ConditionalEntries,
+    @Inject(StoreClock) private readonly clock: StoreClock,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    bus.writes.setCounter('conditional', conditional.counter);
     node.register('store', {
       connect: (self, running) => this.start(self, running),
       // Discovery ends, so it can no longer justify an empty store (S7).
@@ -75,6 +80,7 @@ export class StoreLifecycle {
     const { options, bus, node, leadership } = this;
     const config = dataPlaneConfig(options, facts, resolver, {
       handlers: bus.handlers,
+      writes: bus.writes,
       registers: this.registers,
       machines: node.parts.flatMap(({ machine }) => machine ?? []),
       leads: (token) => leadership.holds(token),
@@ -82,9 +88,9 @@ export class StoreLifecycle {
     // Otherwise a node may start a store alone, so it must know that discovery found no other node (S7).
     if (config.isCounted) this.patienceMs = this.options.discoveryTimeoutMs;
     const disk = options.disk && (await node.shutdown.orStop(this.disk.open(facts)));
-    const data = this.createData({ ...config, disk });
-    this.data = data;
     const { storeEngine } = options;
+    const data = this.createData({ ...config, disk, ...(storeEngine === undefined && { time: this.clock }) });
+    this.data = data;
     if (storeEngine !== undefined) {
       const engine = await storeEngine.connectStore(options.cluster);
       this.mirror = new MirrorStore(
@@ -92,7 +98,8 @@ export class StoreLifecycle {
         engine,
         options.store,
         () => data.store.counters(),
-        this.runtime,
+        this.clock,
+        bus.writes,
       );
     }
     const records = this.mirror && { engine: this.mirror, isShared: true };

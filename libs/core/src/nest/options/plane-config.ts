@@ -9,7 +9,8 @@ import {
   QUORUM_LEASE,
   type ControlPlaneConfig,
   type DataPlaneConfig,
-  type TopicHandlers,
+  type AwaitedWrites,
+  TopicHandlers,
 } from '../../planes/index.js';
 import { DEFAULTS } from './defaults.js';
 import type { ConflictResolver } from '../../ports/store-provider.js';
@@ -81,13 +82,14 @@ function sharedSettings({ role, leadershipProvider, storeEngine }: ResolvedOptio
 /** Parts of the application that outlive an incarnation of the node. */
 export interface DataPlaneParts extends Pick<DataPlaneConfig, 'registers' | 'machines' | 'leads'> {
   readonly handlers: TopicHandlers;
+  readonly writes: AwaitedWrites;
 }
 
 export function dataPlaneConfig(
   options: ResolvedOptions,
   facts: StrategyFacts,
   resolver: ConflictResolver | undefined,
-  { handlers, registers, machines, leads }: DataPlaneParts,
+  { handlers, writes, registers, machines, leads }: DataPlaneParts,
 ): DataPlaneConfig {
   const { cluster, bind, security, store, bus, transport, recovery, minority } = options;
   return {
@@ -111,7 +113,7 @@ export function dataPlaneConfig(
       minority,
     },
     ...(resolver && { resolve: (key, writes) => resolver.resolve(key, writes) }),
-    bus: { ...bus, handlers, traceparent },
+    bus: { ...bus, handlers, writes, traceparent },
     registers,
     machines,
     leads,

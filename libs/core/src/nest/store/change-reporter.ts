@@ -72,11 +72,17 @@ export class ChangeReporter {
 
   private report(change: ApplicationChange): void {
     if (!this.hasListeners) return;
-    if (!this.access.isReady) return void this.replay.set(change.key, change);
+    if (!this.access.isReady) return this.keep(change);
     if (this.replay.size > 0) this.replay.delete(change.key);
     // A listener may write the key again, so the backlogs must have this change first.
     this.live.next(change);
     this.emit(change);
+  }
+
+  /** An entry that expires before the replay is left out of it, like one that had expired before the start (R7). */
+  private keep(change: ApplicationChange): void {
+    const isUnseen = change.type === 'deleted' && change.expired && this.replay.delete(change.key);
+    if (!isUnseen) this.replay.set(change.key, change);
   }
 
   private emit(change: ApplicationChange): void {

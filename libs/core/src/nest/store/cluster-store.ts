@@ -382,7 +382,7 @@ export class ClusterStore extends ReadableStore {
   }
 
   private inOrder<Result>(call: () => Promise<Result>): Promise<Result> {
-    return this.access.mustDefer ? this.defer(call) : call();
+    return this.access.mustDeferWrite(true) ? this.defer(call) : call();
   }
 
   private defer<Result>(write: () => Promise<Result>): Promise<Result> {

@@ -9,12 +9,12 @@ import {
   timeBefore,
   wallOf,
 } from '@nest-cluster/protocol';
-import { checkKey, Samples, StoreValue } from '../../planes/index.js';
+import { checkKey, Samples, StoreValue, type WriteCounter } from '../../planes/index.js';
 import type { ApplicationChange, LastWrite } from '../../ports/store-provider.js';
 import { Decisions, type Decided } from '../coordination/decisions.js';
 import { HeldLease } from '../coordination/held-lease.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { RESOLVED_OPTIONS, STORE_RUNTIME } from '../tokens.js';
 import { inBackground, NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { WaitClock } from '../../ports/wait-clock.js';
 import { Subject } from 'rxjs';
@@ -41,12 +41,18 @@ export class ConditionalEntries {
   /** The changes that readers see. */
   readonly changes = new Subject<ConditionalChange>();
   private readonly calls: EntryCalls;
+  /** The changes of the leader arrive before its answer, so the version of this node's copy covers a write that has resolved. */
+  private writtenVersion = 0;
+  readonly counter: WriteCounter = {
+    own: () => this.writtenVersion,
+    reached: () => this.decisions.embedded.version,
+  };
 
   constructor(
     @Inject(Decisions) readonly decisions: Decisions,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(SharedLimits) limits: SharedLimits,
-    @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
+    @Inject(STORE_RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.calls = new EntryCalls(
       decisions,
@@ -174,7 +180,11 @@ export class ConditionalEntries {
   private measureWrite(decided: Promise<Decided>): Promise<Decided> {
     const since = this.runtime.mono();
     decided.then(
-      ({ type }) => type === 'done' && this.durations.add(this.runtime.mono() - since),
+      ({ type }) => {
+        if (type !== 'done') return;
+        this.writtenVersion = this.decisions.embedded.version;
+        this.durations.add(this.runtime.mono() - since);
+      },
       () => undefined,
     );
     return decided;

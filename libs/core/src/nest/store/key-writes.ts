@@ -104,7 +104,7 @@ export class KeyWrites implements StoreWrites {
 
   async clear(store: StoreProvider, ack: AckLevel): Promise<void> {
     const { conditional } = this;
-    const { runtime } = this.decisions;
+    const { runtime } = conditional;
     const startedAt = runtime.wall();
     const keys = (): string[] =>
       Array.from(conditional.entries(), ([key]) => key).filter((key) => !outlastsClear(key));
@@ -220,7 +220,7 @@ export class KeyWrites implements StoreWrites {
   /** Also deletes a register that has not reached this node, unless this node writes the key again meanwhile. */
   private async deletePlain(store: StoreProvider, key: string, ack: AckLevel): Promise<boolean> {
     if (!this.asksQuorum(store, ack)) return store.delete(key, ack, bindFences());
-    const startedAt = this.decisions.runtime.wall();
+    const startedAt = this.conditional.runtime.wall();
     const time = store.lastWrite?.(key)?.time;
     const deletes = this.deletes.get(key) ?? { calls: 0 };
     this.deletes.set(key, deletes);

@@ -5,7 +5,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { ModuleRef } from '@nestjs/core';
 import type { ApplicationValue } from '../../ports/store-provider.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { RUNTIME } from '../tokens.js';
+import { STORE_RUNTIME } from '../tokens.js';
 import { LoopBudget } from '../loop-budget.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { keyMatcher } from '../key-pattern.js';
@@ -47,7 +47,7 @@ export abstract class ReadableStore {
     /** @internal For adapters that are given only the store. */
     @Inject(ModuleRef) readonly providers: ModuleRef,
     /** @internal */
-    @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
+    @Inject(STORE_RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new LoopBudget(runtime);
     this.indexes = new KeyIndexes(() => this.all(), runtime);

@@ -6,6 +6,7 @@ import { notReady, StoreWait } from './store-wait.js';
 import { Inject, Injectable } from '@nestjs/common';
 import { Subject } from 'rxjs';
 import type { ResolvedOptions } from '../options/resolve-options.js';
+import { StoreClock } from '../coordination/store-clock.js';
 import { LocalNode } from '../node/local-node.js';
 import { RESOLVED_OPTIONS, RUNTIME, STORE_DISK } from '../tokens.js';
 import type { StoreDisk } from './store-disk.js';
@@ -28,6 +29,7 @@ export class StoreAccess {
   constructor(
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) runtime: Runtime,
+    @Inject(StoreClock) private readonly clock: StoreClock,
     @Inject(STORE_DISK) readonly disk: StoreDisk,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
@@ -82,6 +84,7 @@ export class StoreAccess {
 
   /** A write that needs no copy only waits for earlier calls, so its caller learns at once why an engine refuses it. */
   mustDeferWrite(needsCopy: boolean): boolean {
+    if (this.clock.checkForStep()) return true;
     return needsCopy || this.isFollowed ? this.mustDefer : this.deferred > 0;
   }
 
@@ -90,12 +93,16 @@ export class StoreAccess {
     const { writesMax, writeTimeoutMs } = this.options.store;
     if (this.deferred >= writesMax) throw notReady();
     this.deferred++;
-    const turn = Promise.allSettled([this.whenReady(writeTimeoutMs), this.lastTurn]);
+    const turn = Promise.allSettled([this.whenReady(writeTimeoutMs), this.lastTurn, this.outlastStep()]);
     this.lastTurn = turn.then(() => undefined);
     const [ready] = await turn;
     this.deferred--;
     if (ready.status === 'rejected') throw ready.reason;
     return call();
+  }
+
+  private outlastStep(): Promise<void> | undefined {
+    return this.clock.checkForStep() ? new Promise((resolve) => this.clock.whenKnown(resolve)) : undefined;
   }
 
   /** Resolves when reads show each write that was acknowledged before, on any node (S11). Rejects after `store.writeTimeoutMs`. */

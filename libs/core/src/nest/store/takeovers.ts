@@ -24,7 +24,7 @@ import type { ConditionalStore, StoreRevision, CurrentEntry } from '../../ports/
 import { Decisions } from '../coordination/decisions.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { RESOLVED_OPTIONS, STORE_RUNTIME } from '../tokens.js';
 import { ConditionalEntries } from './conditional-entries.js';
 import { conditionFailed } from './conditional-store.js';
 import { KeySpace, type PlainEntry } from './key-space.js';
@@ -56,7 +56,7 @@ export class Takeovers implements ConditionalStore {
     @Inject(StoreAccess) private readonly access: StoreAccess,
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
-    @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(STORE_RUNTIME) private readonly runtime: Runtime,
     @Inject(LocalNode) node: LocalNode,
   ) {
     keys.contested.subscribe((key) => {

@@ -4,6 +4,7 @@ import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js'
 import type { Transport, TransportListener } from '../../ports/transport.js';
 import { Links } from '../data-plane/links.js';
 import { EphemeralEntries } from '../ephemeral/ephemeral-entries.js';
+import { AwaitedWrites } from './awaited-writes.js';
 import { MessageBus } from './message-bus.js';
 import type { Received } from './received.js';
 import { TopicHandlers, type TopicHandler } from './topic-handlers.js';
@@ -77,6 +78,7 @@ export class StagedNode {
       self: info,
       links: this.links,
       handlers: this.handlers,
+      writes: new AwaitedWrites(),
       bodyBytesMax: 16 * 1_048_576,
       traceparent: () => '',
       runtime: time,

@@ -16,24 +16,28 @@ import {
   type RequestRoute,
 } from '../../wire/index.js';
 import type { ChannelListener, Links } from '../data-plane/links.js';
+import type { AwaitedWrites } from './awaited-writes.js';
+import { HeldMessages } from './held-messages.js';
+import { ReturningNodes } from './returning-nodes.js';
 import type { EarlyMessages } from './early-messages.js';
 import { Inbox, failureOf } from './inbox.js';
-import { Outbox } from './outbox.js';
+import { followsWrites, Outbox } from './outbox.js';
 import { Received } from './received.js';
 import { PendingRequests, type Ask } from './pending-requests.js';
 import { STREAM_TOPIC, type StreamCaller } from './stream-writer.js';
 import { TopicCounts, type BusCounters } from './topic-counts.js';
 import { RequestRefusal, type HandlerWatcher, type TopicHandlers } from './topic-handlers.js';
-import { isHousekeeping, LEAVING_TOPIC, STARTING_TOPIC } from './own-topics.js';
+import { isHousekeeping, LEAVING_TOPIC, STARTING_TOPIC, WRITES_TOPIC } from './own-topics.js';
 
 export interface MessageBusConfig {
   readonly self: NodeInfo;
   readonly links: Pick<Links, 'channel'>;
   readonly handlers: TopicHandlers;
+  readonly writes: AwaitedWrites;
   readonly bodyBytesMax: number;
   readonly traceparent: () => string;
   readonly runtime: Runtime;
-  /** Called for each message to all nodes. */
+  /** Called for each message to all nodes, by a backend that finds lost messages itself. */
   readonly published?: (topic: string) => void;
 }
 
@@ -43,6 +47,8 @@ export class MessageBus {
   private readonly outbox: Outbox;
   private readonly inbox: Inbox;
   private readonly requests: PendingRequests;
+  private readonly held: HeldMessages;
+  private readonly returning: ReturningNodes | undefined;
   private readonly counts = new TopicCounts();
   /** Other live nodes, by name. */
   private readonly up = new Map<string, NodeInfo>();
@@ -56,9 +62,29 @@ export class MessageBus {
   };
 
   constructor(private readonly config: MessageBusConfig) {
-    const { links, handlers, runtime } = config;
+    const { self, links, handlers, writes, runtime } = config;
     const dropped = (topic: string) => this.counts.dropped(topic);
-    this.outbox = new Outbox(links.channel('bus', this.channelListener()), runtime, handlers, dropped);
+    this.outbox = new Outbox(
+      links.channel('bus', this.channelListener()),
+      runtime,
+      handlers,
+      dropped,
+      writes,
+    );
+    this.held = new HeldMessages(
+      writes,
+      {
+        deliver: (from, message) => this.dispatch(from, message, runtime.mono()),
+        overtook: (from, count) => this.noteMissed(from, '*', count),
+      },
+      runtime,
+    );
+    if (config.published === undefined)
+      this.returning = new ReturningNodes(
+        self,
+        (to, count) => this.reportMissed(to, '*', count),
+        runtime.wall,
+      );
     this.requests = new PendingRequests(runtime, (to, id) => this.send(to, { type: 'abort', id }));
     this.inbox = new Inbox({
       answer: (to, id, result) => this.answer(to, id, result),
@@ -106,8 +132,9 @@ export class MessageBus {
       this.up.set(node.name, node);
       this.outbox.up(node);
       for (const message of this.early?.takeFor(node) ?? []) this.send(node.incarnation, message);
-      return;
+      return this.returning?.takeEvent(event);
     }
+    this.returning?.takeEvent(event);
     if (this.up.get(node.name)?.incarnation === node.incarnation) this.up.delete(node.name);
     this.outbox.down(node.incarnation);
     this.lost(node.incarnation, event.reason === 'left' ? 'the node left' : 'the node is down');
@@ -120,6 +147,7 @@ export class MessageBus {
     this.early?.keep(message);
     this.outbox.publish(message, mayWait);
     this.config.published?.(topic);
+    this.returning?.countMessage(topic);
     if (toSelf && this.config.handlers.of(topic).length > 0) this.send(this.self.incarnation, message);
   }
 
@@ -171,7 +199,7 @@ export class MessageBus {
 
   /** The messages that this node has accepted, and the requests that it has sent, until they have ended. */
   unfinished(): readonly { readonly topic: string; readonly isStream?: boolean }[] {
-    return [...this.inbox.unfinished(), ...this.requests.unanswered()];
+    return [...this.held.unfinished(), ...this.inbox.unfinished(), ...this.requests.unanswered()];
   }
 
   isLeaving({ incarnation }: NodeInfo): boolean {
@@ -206,6 +234,7 @@ export class MessageBus {
     this.own = [];
     const stopped = new ClusterError('CLUSTER_STOPPED', why);
     this.config.handlers.watchers.delete(this.watcher);
+    this.held.end();
     this.inbox.end(stopped);
     this.requests.end(stopped);
   }
@@ -215,20 +244,38 @@ export class MessageBus {
       opened: (peer) => {
         this.linked.set(peer.incarnation, peer);
         this.outbox.linked(peer);
+        this.returning?.linked(peer);
       },
       closed: (incarnation) => {
         this.linked.delete(incarnation);
         this.outbox.unlinked(incarnation);
+        this.returning?.unlinked(incarnation);
         this.lost(incarnation, 'the connection broke');
       },
       frame: (incarnation, frame) => {
         const from = this.linked.get(incarnation);
         if (from === undefined) return false;
         const arrivedAt = this.config.runtime.mono();
-        return readBusFrame(frame, (message) => this.dispatch(from, message, arrivedAt));
+        return readBusFrame(frame, (message) => this.arrive(from, message, arrivedAt));
       },
       drained: (incarnation) => this.outbox.drained(incarnation),
     };
+  }
+
+  private arrive(from: NodeInfo, message: BusMessage, arrivedAt: number): void {
+    if (this.isOver) return;
+    if (message.type === 'message' && message.topic === WRITES_TOPIC)
+      this.held.takeMark(from, joinParts(message.body));
+    else if (this.held.isBehind(from.incarnation) && this.mustWait(message))
+      this.held.add(from.incarnation, message);
+    else this.dispatch(from, message, arrivedAt);
+  }
+
+  private mustWait(message: BusMessage): boolean {
+    if (message.type === 'message' && this.config.handlers.of(message.topic).length === 0) return false;
+    if (message.type !== 'answer' && message.type !== 'failure') return followsWrites(message);
+    const topic = this.requests.topicOf(message.id);
+    return topic !== undefined && !isHousekeeping(topic);
   }
 
   private dispatch(from: NodeInfo, message: BusMessage, arrivedAt: number): void {
@@ -248,10 +295,15 @@ export class MessageBus {
       case 'abort':
         return this.inbox.abort(incarnation, message.id);
       case 'missed':
-        // The sender does not know the topics of a node that was down.
-        if (message.topic !== '*' && this.config.handlers.of(message.topic).length === 0) return;
-        return this.config.handlers.listener.missed(message.topic, from, message.count);
+        return this.noteMissed(from, message.topic, message.count);
     }
+  }
+
+  /** Reports lost messages if a handler could have got them. The sender does not know the topics of a node that was down. */
+  noteMissed(from: NodeInfo, topic: string, count: number): void {
+    const { handlers } = this.config;
+    const isWanted = topic === '*' ? !handlers.topics.every(isHousekeeping) : handlers.of(topic).length > 0;
+    if (isWanted) handlers.listener.missed(topic, from, count);
   }
 
   private receive(from: NodeInfo, { topic, traceparent, body }: BusMessageOf<'message'>): void {
@@ -372,6 +424,11 @@ export class MessageBus {
   }
 
   private lost(incarnation: Incarnation, why: string): void {
+    // A held request has not run, and no answer could reach its caller.
+    this.held.unlink(incarnation, (from, message) => {
+      if (message.type !== 'request' || message.topic === STREAM_TOPIC)
+        this.dispatch(from, message, this.config.runtime.mono());
+    });
     this.requests.lost({ incarnation }, why);
     this.inbox.lost(incarnation, why);
   }

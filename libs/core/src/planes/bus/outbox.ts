@@ -7,6 +7,9 @@ import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { BusFrameWriter, VERSIONS, type BusMessage, type BusMessageOf } from '../../wire/index.js';
 import type { Channel } from '../data-plane/links.js';
+import type { AwaitedWrites } from './awaited-writes.js';
+import { isHousekeeping } from './own-topics.js';
+import { STREAM_TOPIC } from './stream-writer.js';
 import type { TopicHandlers } from './topic-handlers.js';
 
 /**
@@ -44,6 +47,11 @@ interface Recipient {
   readonly lost: Map<string, number>;
 }
 
+/** The traffic of the library itself does not wait for the store, which may depend on it (B9). */
+export function followsWrites(message: BusMessage | { readonly topic: string }): boolean {
+  return !('topic' in message) || !isHousekeeping(message.topic) || message.topic === STREAM_TOPIC;
+}
+
 export class Outbox {
   private readonly recipients = new Map<Incarnation, Recipient>();
   private readonly full = new Set<Recipient>();
@@ -54,6 +62,8 @@ export class Outbox {
   );
   /** Recipients of the current frame. */
   private to: readonly Incarnation[] = [];
+  /** The last mark in the current frame. Each frame has its own, because an engine may lose the one before. */
+  private mark: BusMessage | undefined;
   /** Bytes of the large frames that may still wait. They count for all peers, because those share one queue on an engine. */
   private largeBytes = 0;
   private isFlushing = false;
@@ -65,6 +75,7 @@ export class Outbox {
     private readonly runtime: Runtime,
     private readonly handlers: TopicHandlers,
     private readonly dropped: (topic: string) => void,
+    private readonly writes: AwaitedWrites,
   ) {}
 
   /** The set of possible recipients has changed. */
@@ -153,6 +164,9 @@ export class Outbox {
       this.flush();
       this.to = to;
     }
+    const mark = this.writes.describe();
+    if (mark !== undefined && mark !== this.mark && followsWrites(message))
+      this.frame.add((this.mark = mark));
     this.frame.add(message);
     if (this.frame.bytes >= FRAME_BYTES) this.flush();
     if (waits) this.gathering ??= this.runtime.after(GATHER_MS, () => this.flush());
@@ -181,6 +195,7 @@ export class Outbox {
     this.gathering = undefined;
     if (this.frame.bytes === 0) return;
     const frame = this.frame.take();
+    this.mark = undefined;
     this.countLargeBytes(frame);
     for (const incarnation of this.to) {
       const recipient = this.recipients.get(incarnation);

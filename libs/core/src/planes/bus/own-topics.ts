@@ -6,6 +6,9 @@ export const LEAVING_TOPIC = 'nest-cluster:leaving';
 /** A node that handles this topic is still in its bootstrap hooks. It announces this before its other topics. */
 export const STARTING_TOPIC = 'nest-cluster:starting';
 
+/** The body says which writes of the sender the following messages wait for. A node of 0.8.0 ignores it. */
+export const WRITES_TOPIC = 'nest-cluster:writes';
+
 /** Topics of calls of leader-only methods begin with it. */
 export const FORWARDED = 'nest-cluster:leader:';
 

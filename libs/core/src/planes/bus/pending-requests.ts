@@ -100,6 +100,11 @@ export class PendingRequests {
     request.resolve(new StoreValue(body).copy());
   }
 
+  /** Undefined if the request is not pending. */
+  topicOf(id: number): string | undefined {
+    return this.waiting.get(id)?.ask.topic;
+  }
+
   /** A part of a stream has arrived for this request. Returns its reader, if it has one. */
   streamed(from: Incarnation, id: number): TakePart | undefined {
     const request = this.waiting.get(id);

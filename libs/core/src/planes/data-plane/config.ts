@@ -1,10 +1,12 @@
 /** Configuration of a data plane. Options are already validated. */
 import type { ListOptions, RegisterOperation, RegisterOutcome, StoreOptions } from '@nest-cluster/protocol';
 import type { ResolveConflict } from '../../ports/store-provider.js';
+import type { AwaitedWrites } from '../bus/awaited-writes.js';
 import type { TopicHandlers } from '../bus/topic-handlers.js';
 import type { LinkSecurity } from '../../wire/index.js';
 import type { TransportFactory } from '../control-plane/config.js';
 import type { Runtime } from '../../ports/runtime.js';
+import type { StoreTime } from '../../ports/store-time.js';
 import type { DiskHandle } from '../disk/disk-handle.js';
 import type { PlaneMachine } from './plane-machine.js';
 
@@ -32,6 +34,7 @@ export interface DataPlaneConfig {
   readonly resolve?: ResolveConflict;
   readonly bus: {
     readonly handlers: TopicHandlers;
+    readonly writes: AwaitedWrites;
     /** Largest encoded body that this node may send, in bytes. */
     readonly bodyBytesMax: number;
     /** W3C `traceparent` of the current span; empty without one. */
@@ -44,6 +47,8 @@ export interface DataPlaneConfig {
   readonly disk?: DiskHandle | undefined;
   /** Whether this node leads with this token now. Reads the lease (L1). */
   readonly leads: (token: number) => boolean;
+  /** Default: the wall clock of `runtime`. */
+  readonly time?: StoreTime;
   /** Replaces TCP. */
   readonly transport?: TransportFactory;
   /** Default: the clocks and timers of Node. */

@@ -36,7 +36,7 @@ export class DataPlane {
   private current: DataPlaneIncarnation | undefined;
 
   constructor(private readonly config: DataPlaneConfig) {
-    this.store = new ReplicatedStore(config.options, runtimeOf(config), () => ({
+    this.store = new ReplicatedStore(config.options, runtimeOf(config.time ?? config), () => ({
       transport: this.transport?.counters() ?? { bytesIn: 0, bytesOut: 0, links: [] },
       rejected: this.rejections.totals(),
     }));
@@ -105,8 +105,15 @@ export class DataPlane {
   }
 
   private completeStore(isComplete: boolean, unmet?: readonly string[]): void {
-    const { machines } = this.config;
-    const finish = (): void => this.store.finishCopy(isComplete, unmet);
+    const {
+      config: { machines },
+      current,
+    } = this;
+    let awaited = 2;
+    const finish = (): void => {
+      if (--awaited === 0 && this.current === current) this.store.finishCopy(isComplete, unmet);
+    };
+    current?.awaitTime(finish);
     const registers = machines.find((machine) => machine.awaitCopy !== undefined);
     if (registers) registers.awaitCopy?.(finish);
     else finish();

@@ -32,6 +32,7 @@ export class DataPlaneIncarnation {
   readonly replica: ReplicaDriver;
   readonly messages: MessageBus;
   private readonly links: Links;
+  private isOver = false;
 
   constructor(
     private readonly config: DataPlaneConfig,
@@ -39,7 +40,7 @@ export class DataPlaneIncarnation {
     private readonly owner: MachineDriverOwner<ReplicaNews> & LinksOwner,
   ) {
     const { self, transport, recovery, isObserved } = context;
-    const { options, resolve, voters, isCounted } = config;
+    const { options, resolve, voters, isCounted, time } = config;
     const runtime = runtimeOf(config);
     this.machine = createReplica({
       self,
@@ -49,9 +50,16 @@ export class DataPlaneIncarnation {
       options: { ...options, recovery },
       random: drawRandom(runtime),
       isObserved,
+      ...(time && { knowsTime: () => time.isKnown }),
       ...(resolve && { resolver: machineResolver(resolve, options.valueBytesMax) }),
     });
-    this.links = new Links(transport, owner, runtime);
+    const { machine } = this;
+    const { writes } = config.bus;
+    writes.setCounter('plain', {
+      own: () => machine.counterOf(self.incarnation),
+      reached: (from) => machine.counterOf(from),
+    });
+    this.links = new Links(transport, owner, runtime, () => writes.review?.());
     this.replica = new ReplicaDriver(
       {
         self,
@@ -60,7 +68,7 @@ export class DataPlaneIncarnation {
         options,
         voters: voters && new Set(voters),
         disk: config.disk,
-        runtime,
+        runtime: time?.runtime ?? runtime,
         callRegister: (operation, timeoutMs, settle) =>
           void config.registers.call(operation, timeoutMs).then(settle, () => settle({ type: 'unknown' })),
       },
@@ -73,7 +81,7 @@ export class DataPlaneIncarnation {
     const { self, plainTime } = this.context;
     const failed = (error: Error): void => this.owner.failed(error);
     const prepareStore = (proposal: Proposal): void => this.replica.feed({ type: 'prepare', proposal });
-    const { leads, voters, list, disk } = this.config;
+    const { leads, voters, list, disk, time } = this.config;
     const runtime = runtimeOf(this.config);
     for (const machine of this.config.machines)
       machine.start({
@@ -86,6 +94,7 @@ export class DataPlaneIncarnation {
         plainTime,
         plainCount: (node) => this.machine.counterOf(node),
         runtime,
+        time,
         prepareStore,
         awaitHolders: (holders) => this.replica.feed(holders),
         isClient: this.config.isClient,
@@ -104,6 +113,21 @@ export class DataPlaneIncarnation {
     for (const machine of this.config.machines) machine.event?.(event);
   }
 
+  /** Calls back when the time is known, and the entries that had expired by then are gone (S16). */
+  awaitTime(done: () => void): void {
+    const {
+      machine,
+      config: { time },
+    } = this;
+    if (time === undefined || time.isKnown) return done();
+    const expire = (upTo: number): void => {
+      if (machine.nextExpiry < Infinity) this.replica.feed({ type: 'tick' });
+      if (machine.nextExpiry > upTo) done();
+      else if (!this.isOver) time.runtime.background(1, () => expire(upTo));
+    };
+    time.whenKnown(() => expire(time.runtime.wall()), machine.status().replicas.all === 0);
+  }
+
   /** Bytes of messages and writes that have not left this node yet. */
   get backlog(): number {
     return this.links.backlog;
@@ -111,6 +135,7 @@ export class DataPlaneIncarnation {
 
   /** Returns the peers whose links it closes. */
   stop(reason: string): readonly NodeInfo[] {
+    this.isOver = true;
     this.replica.end();
     this.messages.end(reason);
     for (const machine of this.config.machines) machine.stop(reason);

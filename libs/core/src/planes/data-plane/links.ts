@@ -74,6 +74,8 @@ export class Links {
     private readonly transport: Transport,
     private readonly owner: LinksOwner,
     runtime: Runtime,
+    /** Called when a channel has taken a frame. */
+    private readonly received?: () => void,
   ) {
     this.dialer = new PeerDialer(
       (address) => transport.dial(address),
@@ -204,6 +206,7 @@ export class Links {
     const isValid = name !== undefined && this.listeners.get(name)?.frame(from, frame);
     if (isValid !== true)
       this.owner.rejected('frameInvalid', `from the ${name ?? 'data plane'} of ${peer?.node.name ?? from}`);
+    this.received?.();
   }
 
   private isAboutLink(from: Incarnation, [type]: Uint8Array): boolean {

@@ -10,6 +10,7 @@ import type {
   Voting,
 } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
+import type { StoreTime } from '../../ports/store-time.js';
 import type { DiskHandle } from '../disk/disk-handle.js';
 import type { Links } from './links.js';
 
@@ -28,6 +29,8 @@ export interface MachineLife {
   /** Whether this node leads with this token now. Reads the lease (L1). */
   readonly leads: (token: number) => boolean;
   readonly runtime: Runtime;
+  /** Default: the wall clock of `runtime`. */
+  readonly time?: StoreTime | undefined;
   /** Prepares the store for the next voters. Ends with `storePrepared` (V1). */
   readonly prepareStore: (proposal: Proposal) => void;
   /** Reports whose data a new store must wait for (R2, V10). */

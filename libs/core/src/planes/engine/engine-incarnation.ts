@@ -14,7 +14,6 @@ import type { EngineConnection } from '../../ports/cluster-engine.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { StoreValue } from '../../wire/index.js';
 import { MessageBus, type MessageBusConfig } from '../bus/message-bus.js';
-import { isHousekeeping } from '../bus/own-topics.js';
 import { flushed } from '../data-plane/flush.js';
 import type { EphemeralEntries } from '../ephemeral/ephemeral-entries.js';
 import { AbsentNodes } from './absent-nodes.js';
@@ -77,9 +76,7 @@ export class EngineIncarnation implements LockLife {
           if (!table.takeFreeSlot(key)) this.locks.driver.feed({ type: 'woken', key, from, wish });
         },
         parted: (node) => this.members.driver.feed({ type: 'parted', node }),
-        missed: (from, count) => {
-          if (!bus.handlers.topics.every(isHousekeeping)) bus.handlers.listener.missed('*', from, count);
-        },
+        missed: (from, count) => this.bus.noteMissed(from, '*', count),
         changed: () => this.reviewStatus(),
       },
     );

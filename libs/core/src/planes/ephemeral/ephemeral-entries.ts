@@ -8,11 +8,13 @@ import {
   ENTRY_BYTES,
   EPHEMERAL_DEFAULTS,
   type EphemeralChange,
+  type EphemeralMachine,
   type Incarnation,
   type NodeEvent,
   type NodeInfo,
 } from '@nest-cluster/protocol';
 import { EPHEMERAL_VALUE_BYTES_MAX, StoreValue } from '../../wire/index.js';
+import type { WriteCounter } from '../bus/awaited-writes.js';
 import { EphemeralDriver } from './ephemeral-driver.js';
 import type { MachineLife, PlaneMachine } from '../data-plane/plane-machine.js';
 
@@ -65,6 +67,13 @@ export interface EphemeralSpace {
 type EditEntry = (key: string, value: StoreValue | undefined) => void;
 
 export class EphemeralEntries implements PlaneMachine {
+  /** For the entries of the store in a mesh. On an engine, the packets wait for them. */
+  readonly storeWrites: WriteCounter = {
+    own: () => this.storeVersion,
+    reached: (from) => this.machine?.versionOf(from) ?? 0,
+  };
+  private machine: EphemeralMachine | undefined;
+  private storeVersion = 0;
   private readonly own = new Map<string, StoreValue>();
   private ownBytes = 0;
   private readonly listeners = new Map<string, SpaceListener>();
@@ -83,6 +92,8 @@ export class EphemeralEntries implements PlaneMachine {
   /** Starts a new incarnation. `links` must not be started yet. */
   start({ self, links, runtime, failed }: Omit<MachineLife, 'leads' | 'prepareStore'>): void {
     const machine = createEphemeral({ self, options: EPHEMERAL_DEFAULTS });
+    this.machine = machine;
+    this.storeVersion = 0;
     const driver = new EphemeralDriver(
       machine,
       links,
@@ -91,7 +102,10 @@ export class EphemeralEntries implements PlaneMachine {
     );
     this.attach(
       self,
-      (key, value) => driver.feed(value ? { type: 'write', key, value } : { type: 'delete', key }),
+      (key, value) => {
+        driver.feed(value ? { type: 'write', key, value } : { type: 'delete', key });
+        if (key.startsWith('store:')) this.storeVersion = machine.versionOf(self.incarnation);
+      },
       driver,
     );
   }

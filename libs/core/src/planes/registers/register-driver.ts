@@ -8,6 +8,7 @@ import type {
   RegisterMessage,
   Voting,
 } from '@nest-cluster/protocol';
+import type { StoreTime } from '../../ports/store-time.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { decodeRegisters, encodeRegisters } from '../../wire/index.js';
 import { LinkedMachine } from '../data-plane/linked-machine.js';
@@ -40,6 +41,9 @@ export type VoterNews = Exclude<
 
 export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput, RegisterNews | Persist> {
   private writer: DiskWriter | undefined;
+  /** Set until the loaded entries have their ages by this time. */
+  private time: StoreTime | undefined;
+  private leader: Extract<RegisterInput, { readonly type: 'leader' }> | undefined;
   private voting: Voting | undefined;
 
   /** `links` must not be started yet. */
@@ -62,7 +66,8 @@ export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput
   }
 
   /** Continues with the state on this disk. Call it before any other input. */
-  load(disk: DiskHandle): void {
+  load(disk: DiskHandle, time?: StoreTime): void {
+    this.time = time;
     const stored = storedIn(disk.takeRows('voters'), disk.takeRows('registers'));
     this.writer = disk.attach({
       persisted: () => this.feed({ type: 'disk', news: 'persisted' }),
@@ -75,7 +80,16 @@ export class RegisterDriver extends LinkedMachine<RegisterMessage, RegisterInput
 
   /** Reports the leader and its token; undefined when none is known. */
   leads(leader: Incarnation | undefined, token: number): void {
-    this.feed({ type: 'leader', leader, token });
+    const input = { type: 'leader', leader, token } as const;
+    if (this.time === undefined) return this.feed(input);
+    this.leader = input;
+    if (leader === undefined) return;
+    this.time.whenKnown(() => {
+      if (this.time === undefined) return;
+      this.time = undefined;
+      this.feed({ type: 'timeKnown' });
+      this.feed(this.leader ?? input);
+    });
   }
 
   /** Reports the size of a quorum and the number of all voters. */

@@ -83,10 +83,10 @@ export class Registers implements PlaneMachine, RegisterTable {
         },
         failed,
       },
-      runtime,
+      life.time?.runtime ?? runtime,
     );
     this.life = { machine, driver, runtime };
-    if (life.disk) driver.load(life.disk);
+    if (life.disk) driver.load(life.disk, life.time);
   }
 
   /** This node is in the cluster. */

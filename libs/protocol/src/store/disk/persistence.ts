@@ -77,7 +77,7 @@ export class Persistence {
   /** Subscribers get the loaded entries like those of a first copy, except for those that have expired meanwhile (S6, R7). */
   reportLoaded(): void {
     const { entries } = this.core.state;
-    if (entries.expiry.next <= this.core.now.wall) return;
+    if (entries.expiry.next <= this.core.expiredUpTo) return;
     for (let keys = 0; keys < REPORTS_PER_TICK && entries.reportedBuckets < BUCKETS;)
       keys += entries.reportBucket();
   }

@@ -139,7 +139,10 @@ export class WriteDelivery {
   private apply(peer: Peer, { message, numbers }: Waiting): void {
     const { core } = this;
     const { origins, entries, knowledge } = core.state;
-    const { wall } = core.now;
+    const {
+      now: { wall },
+      expiredUpTo,
+    } = core;
     const { context: seen } = peer.inbox;
     origins.readInto(seen, message.context, numbers);
     const origin = origins.at(peer.origin);
@@ -155,7 +158,7 @@ export class WriteDelivery {
       const sibling: Sibling | undefined =
         value === undefined ? undefined : { origin: index, counter, value, time, expiresAt };
       if (isIncluded) this.skipped++;
-      origins.append(origin, isIncluded ? key : entries.apply(key, sibling, index, context, wall));
+      origins.append(origin, isIncluded ? key : entries.apply(key, sibling, index, context, expiredUpTo));
     }
     const last = message.deltas[message.deltas.length - 1];
     if (last !== undefined) raise(seen, index, last.counter);

@@ -50,9 +50,9 @@ export class Staging {
     const theirs = had ? dotsOf(dots.all, this.staged) : undefined;
     this.merge(context, part.bucket);
     this.dots = undefined;
-    if (this.comparison) return this.comparison.takeBucket(part.bucket, theirs, known, core.now.wall);
+    if (this.comparison) return this.comparison.takeBucket(part.bucket, theirs, known, core.expiredUpTo);
     if (theirs !== undefined && sender.replica !== undefined)
-      target.entries.prune(part.bucket, theirs, context, sender.replica, core.now.wall);
+      target.entries.prune(part.bucket, theirs, context, sender.replica, core.expiredUpTo);
     target.knowledge.raiseBucket(part.bucket, known);
   }
 
@@ -75,7 +75,10 @@ export class Staging {
   ): void {
     const { core, sender } = this;
     const { entries } = this.target;
-    const { wall } = core.now;
+    const {
+      now: { wall },
+      expiredUpTo,
+    } = core;
     const only = siblings[0];
     if (
       siblings.length === 1 &&
@@ -86,14 +89,14 @@ export class Staging {
       const origin = numbers[only.origin] ?? 0;
       if (!context.has(origin, only.counter)) return;
       core.time.see(only.time, wall);
-      return entries.mergeNew(key, bucket, only, origin, wall);
+      return entries.mergeNew(key, bucket, only, origin, expiredUpTo);
     }
     const theirs = siblings
       .map((sibling) => siblingOf(sibling, numbers))
       .filter(({ origin, counter }) => context.has(origin, counter));
-    if (this.comparison) return this.comparison.takeKey(key, bucket, theirs, context, wall);
+    if (this.comparison) return this.comparison.takeKey(key, bucket, theirs, context, expiredUpTo);
     for (const { time } of theirs) core.time.see(time, wall);
-    entries.mergeKey(key, bucket, theirs, context, sender.replica ?? core.self, wall);
+    entries.mergeKey(key, bucket, theirs, context, sender.replica ?? core.self, expiredUpTo);
   }
 }
 

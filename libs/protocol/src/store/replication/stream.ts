@@ -45,7 +45,7 @@ export class Stream {
     const beyond = knowledge.isPartial ? knowledge.beyond(bucketOf(key)) : undefined;
     const expiresAt = ttlMs > 0 && value !== undefined ? Math.floor(wall) + ttlMs : 0;
     const counter = self.counter + 1;
-    entries.expireIfDue(key, wall);
+    entries.expireIfDue(key, core.expiredUpTo);
     let logged = key;
     if (value === undefined) entries.delete(key);
     else logged = entries.write(key, { origin: self.index, counter, value, time, expiresAt });

@@ -12,7 +12,7 @@ import {
 import { checkKey, StoreValue } from '../../../planes/index.js';
 import { inSlices } from '../../../ports/in-slices.js';
 import type { Runtime } from '../../../ports/runtime.js';
-import { RUNTIME } from '../../tokens.js';
+import { STORE_RUNTIME } from '../../tokens.js';
 import { ChosenWrites } from '../chosen-writes.js';
 import { ConditionalEntries } from '../conditional-entries.js';
 import { isConditionFailure } from '../conditional-store.js';
@@ -45,7 +45,7 @@ export class EntryBackup {
     @Inject(ConditionalEntries) private readonly conditional: ConditionalEntries,
     @Inject(ChosenWrites) private readonly writes: ChosenWrites,
     @Inject(StoreBudget) private readonly budget: StoreBudget,
-    @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(STORE_RUNTIME) private readonly runtime: Runtime,
   ) {}
 
   /** A key may change its kind meanwhile, so the conditional ones are listed before and after the plain ones. */

@@ -52,6 +52,8 @@ interface Pending {
 export class StoreEngineRequests {
   /** Number of writes without a result. */
   pending = 0;
+  /** Of the writes of the application. */
+  lastRevision = 0;
   private writes = 0;
   private readonly loads = new Map<LaneName, Load>();
   /** The last write without a condition of each key. */
@@ -101,6 +103,7 @@ export class StoreEngineRequests {
         : this.start(new EngineWrite(requested), lane, load, previous?.answer, copy));
       if (result.type === 'conflict') throw conditionFailed(requested.key, result.revision);
       this.samples.add(this.runtime.mono() - since);
+      if (!isReserved(requested.key)) this.lastRevision = Math.max(this.lastRevision, result.revision);
       return result.revision;
     } finally {
       load.calls--;

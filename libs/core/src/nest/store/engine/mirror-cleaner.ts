@@ -10,7 +10,7 @@ import type { StoreEngine } from '../../../ports/store-engine.js';
 import type { StorePeers } from '../../../ports/store-provider.js';
 import type { Mirror } from './mirror.js';
 
-/** Shortest and longest time between two checks while entries can expire, in milliseconds. The wall clock may jump. */
+/** Shortest and longest time between two checks while entries can expire, in milliseconds. The time may jump. */
 const CHECK_MS = { min: 250, max: 10_000 };
 const DELETED_AT_ONCE = 256;
 
@@ -29,7 +29,7 @@ export class MirrorCleaner {
   async run(signal: AbortSignal): Promise<void> {
     const { mirror, runtime } = this;
     while (!signal.aborted) {
-      const due = mirror.expire(runtime.wall(), DELETED_AT_ONCE, () => this.findCleanedUpTo());
+      const due = mirror.expire(runtime.wall(), DELETED_AT_ONCE, () => this.peers?.isCleaner() ?? true);
       const results = await Promise.allSettled(due.map(([key, revision]) => this.delete(key, revision)));
       // Repeated later. The probe of the feed logs that the system does not respond.
       const hasFailed = results.some(({ status }) => status === 'rejected');
@@ -54,13 +54,6 @@ export class MirrorCleaner {
     const sleepMs = until === Infinity ? Infinity : Math.min(leftMs, CHECK_MS.max);
     await withAnySignal([closing, waking.signal], (signal) => pause(sleepMs, signal, timers));
     this.sleep = undefined;
-  }
-
-  /** The entries of other nodes that this one deletes have expired by then. A clock that is ahead must not end them for all. */
-  private findCleanedUpTo(): number {
-    const { peers, runtime } = this;
-    if (peers === undefined) return runtime.wall();
-    return peers.isCleaner() ? runtime.wall() - (peers.measureClockLead() ?? Infinity) : -Infinity;
   }
 
   private async delete(key: string, expected: number): Promise<void> {

@@ -49,8 +49,14 @@ export interface FeedListener {
   outdated(isOutdated: boolean): void;
   /** The system lacks changes that the copy had, or may lack them. */
   lost(loss: StoreLoss): void;
+  /** The copy may have reached a later revision. */
+  advanced(): void;
   /** `memory` has changed. */
   measured(): void;
+  /** Resolves when the time is known by which entries expire. */
+  learnTime(): Promise<void>;
+  /** That time, or 0 while it is unknown. */
+  expiredUpTo(): number;
   readonly peers: StorePeers | undefined;
 }
 
@@ -109,12 +115,17 @@ export class MirrorFeed {
     this.limitLog = new LimitLog('ClusterStore', `the store in ${system}`);
     this.cleaner = new MirrorCleaner(engine, mirror, listener.peers, this.timeouts, runtime);
     this.witness = engine.findUntraced && new Witness(engine, reserved, runtime);
-    this.tasks = [this.follow(), this.probe(), this.cleaner.run(this.closing.signal)];
+    this.tasks = [this.follow(), this.probe(), this.clean()];
   }
 
   /** The era of the last list. */
   get era(): string | undefined {
     return this.complete?.era;
+  }
+
+  /** The copy lacks no change up to here; 0 while a list replaces it. */
+  get revision(): number {
+    return this.basis?.revision ?? 0;
   }
 
   /** Resolves when the copy has all changes up to this revision, or when the signal aborts. */
@@ -180,6 +191,15 @@ export class MirrorFeed {
     await Promise.all(this.tasks);
   }
 
+  private async clean(): Promise<void> {
+    const { signal } = this.closing;
+    await this.waitUntil(() => this.complete !== undefined, signal);
+    if (signal.aborted) return;
+    // Only the reading of an engine's clock can fail, and the list has waited for that.
+    await untilAborted(this.listener.learnTime(), signal);
+    await this.cleaner.run(signal);
+  }
+
   private async follow(): Promise<void> {
     const { signal } = this.closing;
     while (!signal.aborted) {
@@ -206,9 +226,14 @@ export class MirrorFeed {
   private async list(signal: AbortSignal): Promise<void> {
     const listed = new Map<string, MirroredEntry>();
     const reserved = new Map<string, StoreEngineEntry>();
+    let hasExpiries = false;
     const take = (entry: StoreEngineEntry): void => {
       if (isReserved(entry.key)) reserved.set(entry.key, entry);
-      else listed.set(entry.key, entryOf(entry));
+      else {
+        const read = entryOf(entry);
+        listed.set(entry.key, read);
+        hasExpiries ||= read.expiresAt !== 0;
+      }
     };
     const list = ++this.lists;
     const { complete, mirror, runtime } = this;
@@ -219,6 +244,9 @@ export class MirrorFeed {
     if (signal.aborted) return;
     const revision = await untilAborted(this.engine.list(take, signal), signal);
     if (revision === undefined) return;
+    // An engine without a clock needs the other nodes for this, and a start should not wait for them without a reason.
+    if (hasExpiries || this.engine.readClock) await untilAborted(this.listener.learnTime(), signal);
+    if (signal.aborted) return;
     const losses =
       complete &&
       (await untilAborted(
@@ -260,7 +288,7 @@ export class MirrorFeed {
       if (isReserved(change.key)) {
         this.reserved.change(change);
         this.mirror.revision = Math.max(this.mirror.revision, change.revision);
-      } else this.mirror.change(change, this.runtime.wall());
+      } else this.mirror.change(change, this.listener.expiredUpTo());
       this.witness?.noteChange(change);
       this.isBehind = isBehind;
       if (this.basis && !isBehind) this.basis.revision = this.mirror.revision;
@@ -293,6 +321,7 @@ export class MirrorFeed {
   private advanced(): void {
     for (const { isDone, end } of this.waiting) if (isDone()) end();
     this.cleaner.noticeChange();
+    this.listener.advanced();
   }
 
   /** A connection can look open for minutes after the server is gone. */

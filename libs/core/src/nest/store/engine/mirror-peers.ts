@@ -4,7 +4,6 @@ import { bySeniority, ClusterError, isObserver, isUp, type NodeInfo } from '@nes
 import type { StorePeers } from '../../../ports/store-provider.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import type { ClusterBus } from '../../bus/cluster-bus.js';
-import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { LocalNode } from '../../node/local-node.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_BUS, RESOLVED_OPTIONS } from '../../tokens.js';
@@ -22,7 +21,6 @@ export class MirrorPeers implements StorePeers {
   constructor(
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
-    @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {}
 
@@ -32,14 +30,6 @@ export class MirrorPeers implements StorePeers {
     return this.others.every(
       (node) => isObserver(node) || (!isObserver(self) && bySeniority(self, node) < 0),
     );
-  }
-
-  measureClockLead(): number | undefined {
-    const { others } = this;
-    // A node that has not joined yet does not know whether it is alone.
-    const least = this.node.running?.plane.view().state === 'red' ? 1 : 0;
-    if (!this.clock.isSure(() => Math.max(least, others.length))) return undefined;
-    return this.clock.measureOwnLead(others.map(({ incarnation }) => incarnation));
   }
 
   serve(catchUp: () => Promise<void>): void {

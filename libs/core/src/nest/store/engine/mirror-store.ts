@@ -2,6 +2,7 @@
  * The store of this node when another system keeps the entries. Reads use the copy of this node. The system decides
  * all writes, so there are no concurrent ones, and every write can have a condition.
  */
+import { LRUCache } from 'lru-cache';
 import {
   ClusterError,
   STORE_DEFAULTS,
@@ -11,7 +12,7 @@ import {
   type RecoveryMode,
   type StoreStatus,
 } from '@nest-cluster/protocol';
-import { checkKey, StoreValue } from '../../../planes/index.js';
+import { checkKey, StoreValue, type AwaitedWrites } from '../../../planes/index.js';
 import type { StoreEngine, StoreEngineEntry, StoreEngineHead } from '../../../ports/store-engine.js';
 import type {
   ApplicationValue,
@@ -24,10 +25,12 @@ import type {
 } from '../../../ports/store-provider.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import type { StoreLimits } from '../../options/cluster-options.js';
-import { encodeRecord, entryOf, type UnreadableValue } from './entry-record.js';
+import { encodeRecord, entryOf, type MirroredEntry, type UnreadableValue } from './entry-record.js';
 import { isConditionFailure } from '../conditional-store.js';
 import { outlastsClear } from '../own-entries.js';
-import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
+import type { StoreClock } from '../../coordination/store-clock.js';
+import { EngineClock } from './engine-clock.js';
+import type { Runtime } from '../../../ports/runtime.js';
 import { StoreEngineRequests } from './engine-requests.js';
 import type { RequestedWrite } from './engine-write.js';
 import { MirrorFeed } from './mirror-feed.js';
@@ -42,8 +45,8 @@ import { inBatches, inSlices } from '../../../ports/in-slices.js';
 const CLEARED_AT_ONCE = 64;
 /** Minimum interval of log lines about unreadable entries, in milliseconds. All entries may be so. */
 const UNREADABLE_LOG_MS = 60_000;
-/** Interval at which a read asks whether this node knows the clocks of the others, in milliseconds. */
-const CLOCKS_MS = 100;
+/** Number of keys whose last read is remembered. */
+const READS_MAX = 4_096;
 
 interface Running {
   readonly self: NodeInfo;
@@ -64,14 +67,26 @@ export class MirrorStore implements StoreProvider {
   private listedEra: string | undefined;
   private readonly requests: StoreEngineRequests;
   private readonly turns: UpdateTurns;
+  private readonly runtime: Runtime;
+  private readonly engineClock: EngineClock;
+  /** Writes that wait for the time, and what they wait for. */
+  private early: { count: number; readonly learned: Promise<void> } | undefined;
+  /** A read can be ahead of the copy. */
+  private readonly lastReads = new LRUCache<string, Pick<MirroredEntry, 'revision' | 'expiresAt'>>({
+    max: READS_MAX,
+  });
 
   constructor(
     readonly name: string,
     private readonly engine: StoreEngine,
     private readonly settings: StoreLimits,
     private readonly links: () => Pick<StoreCounters, 'transport' | 'rejected'>,
-    private readonly runtime: Runtime,
+    private readonly clock: StoreClock,
+    private readonly awaited?: AwaitedWrites,
   ) {
+    const { runtime } = clock;
+    this.runtime = runtime;
+    this.engineClock = new EngineClock(engine, name, clock);
     this.requests = new StoreEngineRequests(
       name,
       settings,
@@ -79,6 +94,8 @@ export class MirrorStore implements StoreProvider {
       () => this.running?.feed.isBehind ?? false,
     );
     this.turns = new UpdateTurns(this, runtime);
+    const reached = (): number => (this.isReady ? (this.running?.feed.revision ?? 0) : 0);
+    awaited?.setCounter('engine', { own: () => this.requests.lastRevision, reached });
   }
 
   get guarantee(): 'engine' | 'best-effort' {
@@ -116,16 +133,22 @@ export class MirrorStore implements StoreProvider {
       mirror,
       this.reserved,
       {
+        advanced: () => this.isReady && this.awaited?.review?.(),
         ready: () => {
+          // An engine that has lost the last write of this node may never reach its revision.
+          this.requests.lastRevision = Math.min(this.requests.lastRevision, mirror.revision);
           if (!this.isReady) {
             this.isReady = true;
             listener.ready('complete');
           }
           if (feed.era === undefined || feed.era !== this.listedEra) listener.doubted?.();
           this.listedEra = feed.era;
+          this.awaited?.review?.();
         },
         lost: (loss) => listener.lost?.(loss, this.name),
         measured: () => listener.measured?.(),
+        expiredUpTo: () => this.expiredUpTo(),
+        learnTime: () => this.engineClock.learn(),
         peers: listener.peers,
         outdated: (isOutdated) => {
           this.isLagging = isOutdated;
@@ -156,6 +179,7 @@ export class MirrorStore implements StoreProvider {
   async close(): Promise<void> {
     await this.stop();
     this.requests.close();
+    this.engineClock.close();
     await this.engine.close?.();
   }
 
@@ -174,12 +198,12 @@ export class MirrorStore implements StoreProvider {
 
   read(key: string): ApplicationValue | undefined {
     const entry = this.running?.mirror.get(key);
-    const isGone = entry === undefined || (entry.expiresAt !== 0 && entry.expiresAt <= this.runtime.wall());
+    const isGone = entry === undefined || (entry.expiresAt !== 0 && entry.expiresAt <= this.expiredUpTo());
     return isGone ? undefined : entry.value;
   }
 
   *entries(): IterableIterator<readonly [string, ApplicationValue]> {
-    const now = this.runtime.wall();
+    const now = this.expiredUpTo();
     for (const [key, { value, expiresAt }] of this.running?.mirror.all() ?? [])
       if (expiresAt === 0 || expiresAt > now) yield [key, value];
   }
@@ -190,10 +214,10 @@ export class MirrorStore implements StoreProvider {
   }
 
   async delete(key: string, ack: AckLevel): Promise<boolean> {
-    const now = this.runtime.wall();
+    const now = this.expiredUpTo();
     let wasThere = false;
     const noteReplaced = (expiresAt: number): void => void (wasThere = !isOver(expiresAt, now));
-    await this.change({ key, bytes: null, expected: undefined, noteReplaced });
+    await this.inOrder(false, () => this.change({ key, bytes: null, expected: undefined, noteReplaced }));
     if (ack === 'all') await this.awaitCopies();
     return wasThere;
   }
@@ -226,15 +250,16 @@ export class MirrorStore implements StoreProvider {
       const entry = await this.requests.read((signal) => this.engine.read(key, signal));
       if (entry === undefined) return { value: undefined, revision: 'absent' };
       const record = entryOf(entry);
-      const leadMs = isOver(record.expiresAt, this.runtime.wall())
-        ? await this.measureLeadOver(record.node)
-        : 0;
-      if (!isOver(record.expiresAt, this.runtime.wall() - leadMs))
+      const { expiresAt } = record;
+      if (expiresAt !== 0 && !this.clock.isKnown) await this.learnTime('nothing was read');
+      if (!isOver(expiresAt, this.runtime.wall())) {
+        this.lastReads.set(key, { revision: entry.revision, expiresAt });
         return {
           value: record.value.copy() as Value,
           revision: entry.revision,
-          expiresAt: record.expiresAt === 0 ? undefined : record.expiresAt + leadMs,
+          expiresAt: expiresAt || undefined,
         };
+      }
       // Otherwise no write with the condition `absent` would succeed until its writer has deleted it.
       await this.requests.read((signal) =>
         this.engine.write({ key, bytes: null, expected: entry.revision }, signal),
@@ -242,6 +267,7 @@ export class MirrorStore implements StoreProvider {
       return { value: undefined, revision: 'absent' };
     },
     write: async (key, value, ttlMs, expected) => {
+      if (this.mayHaveExpired(key, expected)) await this.conditions.current(key);
       try {
         return await this.put(key, value, ttlMs, expected);
       } catch (error) {
@@ -253,7 +279,8 @@ export class MirrorStore implements StoreProvider {
     },
     delete: async (key, expected) => {
       if (expected === undefined) return this.delete(key, 'quorum');
-      await this.change({ key, bytes: null, expected });
+      if (this.mayHaveExpired(key, expected)) await this.conditions.current(key);
+      await this.inOrder(false, () => this.change({ key, bytes: null, expected }));
       return typeof expected === 'number';
     },
     takeTurn: (key, isNeeded, attempt = 1, leftMs) =>
@@ -334,7 +361,41 @@ export class MirrorStore implements StoreProvider {
   }
 
   private put(key: string, value: unknown, ttlMs: number, expected?: StoreRevision): Promise<number> {
-    return this.change({ key, bytes: this.recordOf(key, value, ttlMs, expected === undefined), expected });
+    return this.inOrder(ttlMs !== 0, () =>
+      this.change({ key, bytes: this.recordOf(key, value, ttlMs, expected === undefined), expected }),
+    );
+  }
+
+  /** A write with a time to live waits until the time is known, and later writes wait behind it. */
+  private inOrder(needsTime: boolean, write: () => Promise<number>): Promise<number> {
+    if (this.early === undefined && (!needsTime || this.clock.isKnown)) return write();
+    this.started();
+    const early = (this.early ??= { count: 0, learned: this.learnTime('nothing was written') });
+    const leave = (): void => void (this.early = --early.count > 0 ? early : undefined);
+    early.count++;
+    early.learned.then(leave, leave);
+    return early.learned.then(write);
+  }
+
+  /** Until the time is known, the copy has only entries that were written a moment ago. */
+  private expiredUpTo(): number {
+    return this.clock.isKnown ? this.runtime.wall() : 0;
+  }
+
+  private learnTime(consequence: string): Promise<void> {
+    return this.requests.read(() => this.engineClock.learn(), consequence);
+  }
+
+  /** The engine keeps the revision of an expired entry until a node deletes it, which `current` does (S5). */
+  private mayHaveExpired(key: string, expected: StoreRevision | undefined): boolean {
+    if (typeof expected !== 'number') return false;
+    const copy = this.running?.mirror.get(key);
+    const known = copy !== undefined && copy.revision >= expected ? copy : this.lastReads.get(key);
+    if (known === undefined || known.revision < expected) return true;
+    return (
+      known.revision === expected &&
+      isOver(known.expiresAt, this.clock.isKnown ? this.runtime.wall() : Infinity)
+    );
   }
 
   checkEntry(key: string, value: unknown, ttlMs: number): void {
@@ -366,22 +427,6 @@ export class MirrorStore implements StoreProvider {
 
   private async awaitCopies(): Promise<void> {
     await this.running?.listener.peers?.awaitCopies();
-  }
-
-  /** How far this node's clock is ahead for the entries of a writer, in milliseconds. It must not end them for all nodes (S5). */
-  private async measureLeadOver(writer: string): Promise<number> {
-    const peers = this.running?.listener.peers;
-    if (peers === undefined || writer === this.running?.self.name) return 0;
-    return (
-      peers.measureClockLead() ??
-      this.requests.read(async (signal) => {
-        for (; !signal.aborted; await pause(CLOCKS_MS, signal, inBackground(this.runtime))) {
-          const leadMs = peers.measureClockLead();
-          if (leadMs !== undefined) return leadMs;
-        }
-        throw signal.reason;
-      })
-    );
   }
 
   private logUnreadable(value: UnreadableValue): void {

@@ -22,8 +22,7 @@ const EXPIRED_PER_TURN = 2_048;
 interface Overdue {
   readonly revision: number;
   readonly from: number;
-  /** 0 for an entry of this node, whose own clock has set the expiry. */
-  readonly expiresAt: number;
+  readonly isOwn: boolean;
 }
 
 export class Mirror {
@@ -89,12 +88,12 @@ export class Mirror {
 
   /**
    * Removes the next expired entries from the copy (S5). Returns up to `limit` that this node should delete from the system: its own,
-   * and those of other nodes that have expired by the time that `cleanedUpTo` returns.
+   * and those of other nodes if it is the cleaner.
    */
   expire(
     now: number,
     limit = Infinity,
-    cleanedUpTo = (): number => now,
+    isCleaner = (): boolean => true,
   ): (readonly [key: string, revision: number])[] {
     for (let count = 0; count < EXPIRED_PER_TURN; count++) {
       const key = this.expiring.take(now);
@@ -102,12 +101,12 @@ export class Mirror {
       this.put(key, this.entries.get(key) as MirroredEntry, now);
     }
     const due = new Map<string, Overdue>();
-    let upTo: number | undefined;
+    let cleans: boolean | undefined;
     for (let count = 0; count < EXPIRED_PER_TURN && due.size < limit; count++) {
       const key = this.deleting.take(now);
       if (key === undefined) break;
       const overdue = this.overdue.get(key) as Overdue;
-      if (overdue.expiresAt === 0 || overdue.expiresAt <= (upTo ??= cleanedUpTo())) due.set(key, overdue);
+      if (overdue.isOwn || (cleans ??= isCleaner())) due.set(key, overdue);
       else this.deleteLater(key, { ...overdue, from: now + PATIENCE_MS });
     }
     // They stay due until the system has deleted them.
@@ -135,7 +134,7 @@ export class Mirror {
       this.deleteLater(key, {
         revision,
         from: isOwn ? now : now + PATIENCE_MS,
-        expiresAt: isOwn ? 0 : expiresAt,
+        isOwn,
       });
       return this.remove(key, now);
     }

@@ -1,7 +1,7 @@
 /** The records of web sessions in exports and imports. A file has them as entries, so it opens on each backend. */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Runtime } from '../../../ports/runtime.js';
-import { RUNTIME } from '../../tokens.js';
+import { STORE_RUNTIME } from '../../tokens.js';
 import type { Existing, Forecast, Outcome } from '../backup/backup-options.js';
 import type { EntryItem, Item } from '../backup/export-file.js';
 import { KeySpace } from '../key-space.js';
@@ -14,7 +14,7 @@ export class SessionBackup {
   constructor(
     @Inject(SessionRecords) private readonly records: SessionRecords,
     @Inject(KeySpace) private readonly keySpace: KeySpace,
-    @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(STORE_RUNTIME) private readonly runtime: Runtime,
   ) {}
 
   /** `exported`: the keys that the file has from the store. */

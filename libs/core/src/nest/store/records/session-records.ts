@@ -14,7 +14,7 @@ import { Decisions } from '../../coordination/decisions.js';
 import { LocalNode } from '../../node/local-node.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { TextLogger } from '../../text-logger.js';
-import { RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
+import { RESOLVED_OPTIONS, STORE_RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { conditionFailed } from '../conditional-store.js';
 import { StoreEngineRequests } from '../engine/engine-requests.js';
@@ -57,7 +57,7 @@ export class SessionRecords {
     @Inject(ClusterWarnings) warnings: ClusterWarnings,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
-    @Inject(RUNTIME) private readonly runtime: Runtime,
+    @Inject(STORE_RUNTIME) private readonly runtime: Runtime,
   ) {
     const sources = {
       measure: () => this.access.table.measureBytes(),
