@@ -146,6 +146,15 @@ describe.each(BACKENDS)('on %s', (backend) => {
     expect(storeOf('a').ttl('code')).toBeGreaterThan(9_000);
   });
 
+  it('keeps the first write after a step of all clocks', async () => {
+    await start(backend, {});
+    await cluster.advance(15_321);
+    wallErrors = { a: HOUR_MS, b: HOUR_MS, c: HOUR_MS };
+    await cluster.finish(storeOf('c').set('code', 1, { ttl: 10 * MINUTE_MS }));
+    await cluster.advance(15_000);
+    expect(sizes()).toEqual([1, 1, 1]);
+  });
+
   it('takes no revision of an expired entry (S5)', async () => {
     await start(backend, {});
     const failure = { code: 'CLUSTER_CONDITION_FAILED' };

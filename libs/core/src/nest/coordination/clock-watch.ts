@@ -100,8 +100,12 @@ export class ClockWatch {
     this.cancelUrgent?.();
     if (!storeClock.isAsking || storeClock.followsEngine) return;
     const others = othersOf(plane);
+    const { self, members, state } = plane.view();
+    // On an engine, a step of the clock makes all nodes suspect for a moment.
+    const mayReturn =
+      storeClock.isKnown && members.some((each) => each.node.incarnation !== self.incarnation && isUp(each));
     // A node that has not joined yet does not know whether it is alone.
-    if (others.length === 0 && plane.view().state !== 'red') return storeClock.settle();
+    if (others.length === 0 && !mayReturn && state !== 'red') return storeClock.settle();
     for (const other of others) {
       const { incarnation } = other;
       if (awaited.size >= PEERS_MAX || awaited.has(incarnation) || storeClock.hasRead(incarnation)) continue;
