@@ -139,6 +139,18 @@ describe('an engine', () => {
     expect(stage.ticks).toHaveLength(runs);
   });
 
+  it("with a short outage repeats a run that first reads its leader's signal in it", async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    let mails = 0;
+    await begin(async (tick) => {
+      await sleep(5_500);
+      if (!SIGNALS["leader's"]!(tick).aborted) mails++;
+    });
+    await interruptEngine(6_000);
+    await stage.cluster.advance(30_000);
+    expect(mails).toBe(1);
+  });
+
   it('with a short outage repeats a run that throws in it, even without retries', async () => {
     await stage.startWith(OnClusterSchedule('mail', { retry: false }));
     await begin(({ attempt }) => (attempt === 1 ? sleep(5_500).then(fail) : undefined));

@@ -122,7 +122,11 @@ export class MethodCaller {
   private callMethod({ name: key, run, record }: RunEffect, work: CallingRun): unknown {
     const tick = (work.run.tick = createTick(this.method.key, key, record, run, work));
     const { job, scheduledAt, isManual } = tick;
-    watchSignalUse(() => (work.run.hasLeaderSignal = true));
+    watchSignalUse(() => {
+      work.run.hasLeaderSignal = true;
+      // The method may return on that signal before the next check ends its grace (C20).
+      work.run.pendingAbort?.();
+    });
     watchGates(this.method.declaration, tick, (gate, wait) =>
       work.run.passGate(gate, wait, work.signal, () => this.judgeLate(work.run, key, run)),
     );
