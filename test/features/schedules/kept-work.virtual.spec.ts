@@ -128,6 +128,16 @@ describe('an engine', () => {
     },
   );
 
+  it('with a long outage repeats such a run also on a runtime that hides combined signals', async () => {
+    const listSymbols = Object.getOwnPropertySymbols;
+    await stage.startWith(OnClusterSchedule('mail'));
+    const mailed = await beginMailing('combined');
+    Object.getOwnPropertySymbols = (value) => (value instanceof AbortSignal ? [] : listSymbols(value));
+    await interruptEngine(12_000).finally(() => (Object.getOwnPropertySymbols = listSymbols));
+    await stage.cluster.advance(60_000);
+    expect(mailed.size).toBe(20);
+  });
+
   it.each([
     ['doubles no finished run', [], 10],
     ['aborts leader-only runs at once', [LeaderOnly()], 20],

@@ -237,11 +237,8 @@ export class JobRun {
 
   private abortSignal(error: unknown): void {
     const { signal } = this.controller;
-    // Nothing public shows that `AbortSignal.any()` has combined a signal.
-    const isCombined = Object.getOwnPropertySymbols(signal).some(
-      (key) => key.description === 'kDependantSignals',
-    );
-    this.hasSeenAbort ||= isCombined || getEventListeners(signal, 'abort').length > 0;
+    const mayBeCombined = isCombined(signal) || (this.hasGivenSignal && hidesCombinedSignals());
+    this.hasSeenAbort ||= mayBeCombined || getEventListeners(signal, 'abort').length > 0;
     inCleanContext(() => this.controller.abort(error));
   }
 
@@ -303,4 +300,16 @@ export class JobRun {
     await settlesWithin(GRACE_MS, outcome, runtime);
     return this.aborted ?? { result: 'failed', error };
   }
+}
+
+/** Nothing public shows that `AbortSignal.any()` has combined a signal. */
+function isCombined(signal: AbortSignal): boolean {
+  return Object.getOwnPropertySymbols(signal).some((key) => key.description === 'kDependantSignals');
+}
+
+/** Bun does, and so may a later Node. A repeated run is then better than one that has stopped early and counts as done. */
+function hidesCombinedSignals(): boolean {
+  const { signal } = new AbortController();
+  AbortSignal.any([signal]);
+  return !isCombined(signal);
 }
