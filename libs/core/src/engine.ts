@@ -19,7 +19,7 @@ export { decodeNotice, encodeNotice } from './nest/store/engine/change-notice.js
 export { CombinedRequests } from './nest/store/engine/combined-requests.js';
 export { EntryPubSub } from './nest/store/engine/entry-pub-sub.js';
 export { Preparation } from './nest/preparation.js';
-export { ConcurrencyLimit } from './nest/store/engine/concurrency-limit.js';
+export { ConcurrencyLimit } from './ports/concurrency-limit.js';
 export { WriteBatches } from './nest/store/engine/write-batches.js';
 export { firstRunIdAt, RUN_ID_CHARS } from './ports/run-log.js';
 export { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from './ports/schedule-index.js';
@@ -29,3 +29,4 @@ export { outsideTrace, withoutNewTrace } from './nest/tracing/untraced.js';
 export { asError, bareError, codeOf, isRecord, messageOf } from './ports/unknown-value.js';
 // A logger that keeps the texts of servers on one line.
 export { TextLogger } from './nest/text-logger.js';
+export { leaseStateFromText } from './nest/lease-register/lease-text.js';

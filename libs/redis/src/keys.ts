@@ -7,14 +7,24 @@
 export function keyOf(
   prefix: string,
   cluster: string,
-  part: 'lease' | 'nodes' | 'store' | 'members' | 'locks' | 'sessions' | 'records' | 'packets' | 'schedules',
+  part:
+    | 'lease'
+    | 'elections'
+    | 'nodes'
+    | 'store'
+    | 'members'
+    | 'locks'
+    | 'sessions'
+    | 'records'
+    | 'packets'
+    | 'schedules',
   name?: string,
 ): string {
-  const key = `${prefix}:{${encode(cluster)}}:${part}`;
-  return name === undefined ? key : `${key}:${encode(name)}`;
+  const key = `${prefix}:{${encodeName(cluster)}}:${part}`;
+  return name === undefined ? key : `${key}:${encodeName(name)}`;
 }
 
 /** `Buffer` replaces incomplete characters, which cannot be encoded. */
-function encode(name: string): string {
+export function encodeName(name: string): string {
   return encodeURIComponent(Buffer.from(name).toString());
 }

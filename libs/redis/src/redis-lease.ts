@@ -16,6 +16,7 @@ import {
 import { openerFor } from './clients.js';
 import { RedisConnection, type RedisAccess } from './connection.js';
 import { keyOf } from './keys.js';
+import { RedisElections } from './redis-elections.js';
 import { RedisRegister, type ServerFacts } from './redis-register.js';
 import { resolveLease, type RedisLeaseOptions, type RedisLeaseSettings } from './settings.js';
 import { TextLogger } from '@nest-cluster/core/engine';
@@ -46,6 +47,7 @@ const UNKNOWN_PRIMARY =
 
 export class RedisLeaseServer implements LeaseServer {
   readonly leaseMs: number;
+  readonly elections: RedisElections;
   private readonly logger = new TextLogger('ClusterRedis');
   /** Rules for evictions that were logged. */
   private readonly warned = new Set<string>();
@@ -58,6 +60,10 @@ export class RedisLeaseServer implements LeaseServer {
     private readonly cluster: string,
   ) {
     this.leaseMs = settings.leaseMs;
+    const { prefix } = settings;
+    this.elections = new RedisElections(connection, keyOf(prefix, cluster, 'elections'), (election) =>
+      keyOf(prefix, cluster, 'lease', election),
+    );
   }
 
   get guarantee(): 'engine' | 'best-effort' {

@@ -22,9 +22,25 @@ export interface ServerFacts {
   readonly eviction: string | undefined;
 }
 
-/** Other programs may have written long texts, so only the first 10,000 characters are read. */
+/** Lua for the text of a lease. Other programs may have written long texts, so only the first 10,000 characters are read. */
+export function readLease(key: string): string {
+  return `redis.call('GETRANGE', ${key}, 0, 9999)`;
+}
+
+/**
+ * Lua that stores a lease. If the memory is full, Redis only checks the first write of a script. It allows `PEXPIRE`, and `SET` removes
+ * the expiry again.
+ */
+export function storeLease(key: string, text: string): string {
+  return `if redis.pcall('SET', ${key}, ${text}).err then
+  ${requireWrites(['SET', key])}
+  redis.call('PEXPIRE', ${key}, '3000000000000')
+  redis.call('SET', ${key}, ${text})
+end`;
+}
+
 const HEAD = `${PRIMARY}${REPLICAS}
-local text = redis.call('GETRANGE', KEYS[1], 0, 9999)
+local text = ${readLease('KEYS[1]')}
 `;
 const READ = `${HEAD}
 local memory = infoOf('memory')
@@ -35,17 +51,10 @@ return {
   string.match(memory, 'maxmemory:(%d+)') or '',
   string.match(memory, 'maxmemory_policy:([%w-]+)') or ''
 }`;
-/**
- * A refused `PUBLISH` must not look like a refused write. If the memory is full, Redis only checks the first write of a
- * script. It allows `PEXPIRE`, and `SET` removes the expiry again.
- */
+/** A refused `PUBLISH` must not look like a refused write. */
 const WRITE = `${HEAD}
 if era ~= ARGV[1] or text ~= ARGV[2] then return 0 end
-if redis.pcall('SET', KEYS[1], ARGV[3]).err then
-  ${requireWrites(['SET', 'KEYS[1]'])}
-  redis.call('PEXPIRE', KEYS[1], '3000000000000')
-  redis.call('SET', KEYS[1], ARGV[3])
-end
+${storeLease('KEYS[1]', 'ARGV[3]')}
 redis.pcall('PUBLISH', ARGV[4], '')
 return { replicas }`;
 

@@ -20,6 +20,8 @@ export interface LeaseState {
    * Leave it out if the system never loses an acknowledged write, as etcd does.
    */
   readonly era?: string | undefined;
+  /** @internal Without a record: no token of an election that was forgotten is greater (L3). */
+  readonly tokenFloor?: number;
 }
 
 /**
@@ -38,6 +40,8 @@ export interface LeaseRegister {
   readonly tokenPlace?: string;
   /** @internal Set for a node that talks only to its engine. Other nodes refuse a record that excludes a mesh. */
   readonly excludesMesh?: boolean;
+  /** @internal Its requests travel together with those of other elections that are made at the same time, and have the deadline of their batch. */
+  readonly isBatched?: boolean;
   /** Returns the current content. The signal aborts after a quarter of a lease. */
   read(signal: AbortSignal): Promise<LeaseState>;
   /**
@@ -54,6 +58,32 @@ export interface LeaseRegister {
    * called again after a delay.
    */
   watch?(changed: (lease?: LeaseRecord | null) => void, signal: AbortSignal): Promise<void>;
+}
+
+/** A `read` of the record of an election by name, or a `write` if it has a change. */
+export interface LeaseRequest {
+  /** Name of the election. */
+  readonly election: string;
+  /** As for `write`. */
+  readonly change?: LeaseChange;
+  /** The write needs no event of `watch`, because the other nodes read the record soon anyway. */
+  readonly isQuiet?: boolean;
+}
+
+/** The records of all elections by name. */
+export interface ElectionRecords {
+  /** Returns the names that have a record, at most `limit` of them. */
+  list(limit: number, signal: AbortSignal): Promise<readonly string[]>;
+  /** Deletes the record in one atomic step, if its version is still that of `base`. */
+  remove(election: string, base: LeaseRecord, signal: AbortSignal): Promise<void>;
+  /**
+   * Optional. Executes requests for different elections in one round trip, and returns an answer for each: the state after a read
+   * or a write, `conflict` for a refused write, or the error if its record cannot be understood.
+   */
+  exchange?(
+    requests: readonly LeaseRequest[],
+    signal: AbortSignal,
+  ): Promise<readonly (LeaseState | 'conflict' | Error)[]>;
 }
 
 /** A connection to the system that stores the records. */
@@ -79,6 +109,8 @@ export interface LeaseServer {
    * of its own.
    */
   register(election?: string): LeaseRegister;
+  /** Optional. Without it, the record of an election by name stays for ever, and each election sends its own requests. */
+  readonly elections?: ElectionRecords | undefined;
   /** Closes the connection, after the last election has ended. Leave it out if the application owns it. */
   close?(): Promise<void> | void;
 }

@@ -15,6 +15,7 @@ import { leaseTiming } from '@nest-cluster/core/engine';
 import { Gateway, type EtcdAccess } from '../api/gateway.js';
 import { folderOf } from '../api/keys.js';
 import { resolveLease, type EtcdLeaseOptions } from '../settings.js';
+import { electionKeys } from './etcd-elections.js';
 import { EtcdRegister } from './etcd-register.js';
 
 /**
@@ -43,5 +44,6 @@ export function leasesIn(gateway: EtcdAccess, folder: string, leaseMs: number): 
       const key = election === undefined ? 'leader' : `elections/${election}`;
       return new EtcdRegister(gateway, folder + key, leaseMs);
     },
+    elections: electionKeys(gateway, `${folder}elections/`),
   };
 }

@@ -16,6 +16,7 @@ import { resolveLease, type NatsLeaseOptions } from '../settings.js';
 import { ClusterStream } from '../stream/cluster-stream.js';
 import { NatsClient } from '../stream/nats-client.js';
 import { guaranteeOf, limitsOf } from '../stream/stream-storage.js';
+import { leaseSubject, textOf } from '../stream/subjects.js';
 import { NatsRegister } from './nats-register.js';
 
 /**
@@ -48,5 +49,13 @@ export function leasesIn(stream: ClusterStream, leaseMs: number, cluster: string
       return limitsOf(stream.storage, 'two nodes may lead for up to one lease', 'the leases');
     },
     register: (election) => new NatsRegister(stream, cluster, election),
+    elections: {
+      async list(limit) {
+        const start = `${leaseSubject(cluster)}.`;
+        const subjects = await stream.listSubjects(`${start}*`);
+        return subjects.slice(0, limit).flatMap((subject) => textOf(subject.slice(start.length)) ?? []);
+      },
+      remove: (election, { version }) => stream.remove(leaseSubject(cluster, election), version),
+    },
   };
 }

@@ -102,8 +102,14 @@ export class ClusterStream {
     if (error instanceof Error) throw error;
   }
 
-  /** Takes one request for each subject. */
-  private async listAtLeader(subjects: string): Promise<readonly string[]> {
+  /** Deletes the message of this subject, unless it is later than this version. */
+  async remove(subject: string, version: string): Promise<void> {
+    const query = JSON.stringify({ filter: STORED + subject, seq: Number(version) + 1 });
+    await this.stream.use(() => this.client.request(`${this.client.api}.STREAM.PURGE.${STREAM}`, query));
+  }
+
+  /** The subjects that match and have a message. */
+  async listSubjects(subjects: string): Promise<string[]> {
     const query = JSON.stringify({ subjects_filter: STORED + subjects });
     const { state, cluster } = await this.stream.use(() =>
       this.client.request(`${this.client.api}.STREAM.INFO.${STREAM}`, query),
@@ -112,10 +118,15 @@ export class ClusterStream {
     if (isRecord(cluster) && !cluster['leader'])
       throw new NatsError(FAILURES.unanswered, `the stream ${STREAM} has no leader`);
     const counts = isRecord(state) && isRecord(state['subjects']) ? state['subjects'] : {};
-    const unread = Object.keys(counts).slice(0, LIST_MAX);
+    return Object.keys(counts).map((subject) => subject.slice(STORED.length));
+  }
+
+  /** Takes one request for each subject. */
+  private async listAtLeader(subjects: string): Promise<readonly string[]> {
+    const unread = (await this.listSubjects(subjects)).slice(0, LIST_MAX);
     const texts: string[] = [];
     while (unread.length > 0) {
-      const reads = unread.splice(0, READS_AT_ONCE).map((subject) => this.read(subject.slice(STORED.length)));
+      const reads = unread.splice(0, READS_AT_ONCE).map((subject) => this.read(subject));
       for (const stored of await Promise.all(reads)) if (stored !== null) texts.push(stored.text);
     }
     return texts;

@@ -6,6 +6,8 @@ import type { ServerFacts } from '../client/server-facts.js';
 import { DURABILITY, type Table } from '../client/table.js';
 import { LEASE_CHANNEL, type LeaseChanges } from './lease-changes.js';
 
+const SUBSTITUTE_LENGTH = 1_024;
+
 export const LEASE_COLUMNS =
   'cluster text, election text, record text not null, primary key (cluster, election)';
 
@@ -52,8 +54,17 @@ export function leaseRegister(
 }
 
 /** A text of PostgreSQL cannot contain NUL. The substitute is longer than any name may be, so no other election has it. */
-function storable(name: string): string {
-  return name.includes('\0') ? Buffer.from(name).toString('hex').padEnd(1_024, '-') : name;
+export function storable(name: string): string {
+  return name.includes('\0') ? Buffer.from(name).toString('hex').padEnd(SUBSTITUTE_LENGTH, '-') : name;
+}
+
+export function nameOfStored(election: string): string {
+  return election.length === SUBSTITUTE_LENGTH ? Buffer.from(election, 'hex').toString() : election;
+}
+
+/** The expression for the secret of the cluster `$1`. */
+export function secretIn(table: string): string {
+  return `(select record from ${table} where cluster = $1::text || ' secret' and election = '')`;
 }
 
 /**
@@ -62,7 +73,7 @@ function storable(name: string): string {
  */
 function statements(table: string) {
   const era = eraOf(table);
-  const secret = `(select record from ${table} where cluster = $1::text || ' secret' and election = '')`;
+  const secret = secretIn(table);
   const durably = `select count(*)::text as written, ${DURABILITY},
       (select pg_notify('${LEASE_CHANNEL}' || secret, $5::text)::text
         from written, ${secret} as stored (secret)) as notified

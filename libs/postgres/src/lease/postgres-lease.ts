@@ -17,6 +17,7 @@ import { Schema } from '../client/schema.js';
 import { ServerFacts } from '../client/server-facts.js';
 import { Table } from '../client/table.js';
 import { resolveLease, type PostgresLeaseOptions, type PostgresLeaseSettings } from '../settings.js';
+import { electionRows } from './election-rows.js';
 import { LeaseChanges } from './lease-changes.js';
 import { LEASE_COLUMNS, leaseRegister, secretOfLeases } from './lease-table.js';
 
@@ -55,6 +56,7 @@ export async function leasesIn(
       return facts.hasLaggingStandby ? [TWO_PRIMARIES] : [];
     },
     register: (election = '') => leaseRegister(table, [cluster, election], changes, facts),
+    elections: electionRows(table, cluster),
     ...(database.close && { close: database.close }),
   };
 }

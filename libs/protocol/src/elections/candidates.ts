@@ -27,6 +27,13 @@ export class Candidates {
     return this.sessions.get(id);
   }
 
+  /** Whether a session holds this election, or takes part in it. */
+  isUsed(election: string, holder: string): boolean {
+    return (
+      this.sessions.has(holder) || [...this.sessions.values()].some(({ entered }) => entered.has(election))
+    );
+  }
+
   /** The node that should lead this election. A starting node is only chosen if all are, and `but` only if no other is left. */
   preferred(election: string, but?: string): string | undefined {
     const candidates = [...this.sessions.values()].filter(({ entered }) => entered.has(election));

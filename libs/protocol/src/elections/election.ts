@@ -40,6 +40,8 @@ type State =
 const IDLE: State = { type: 'idle' };
 
 export class Election {
+  /** While false, this node is no candidate, and only releases what it holds. */
+  isEntered = false;
   private state: State = IDLE;
   /** The write that waits for its answer, and the session that it names. */
   private writing: { readonly request: number; readonly session: string } | undefined;
@@ -57,12 +59,20 @@ export class Election {
     return state.type === 'leading' ? node.session.lease(state.session, state.token) : NO_LEASE;
   }
 
+  /** This node has left, and has nothing to release. */
+  get isOver(): boolean {
+    return !this.isEntered && this.state.type === 'idle' && this.writing === undefined;
+  }
+
   /** Does what is due, and returns the monotonic time of the next review. */
   review(record: ElectionRecord<ElectionContent> | undefined, now: Instant): number {
-    const { state } = this;
     // The answer causes the next review.
     if (this.writing !== undefined) return Infinity;
+    // A write may take effect after its node has left, and the session would hold the election for ever.
+    if (this.isOver && record !== undefined && record.content.session === this.node.session.id(now))
+      this.state = { type: 'releasing', token: record.revision };
     if (now.mono < this.retryAt) return this.retryAt;
+    const { state } = this;
     switch (state.type) {
       case 'idle':
         return this.take(record, now);
@@ -100,7 +110,7 @@ export class Election {
   /** After a late answer, the session may be over, and another node may lead. */
   private won(token: number, session: string, last: number, now: Instant): void {
     const { context, session: own } = this.node;
-    if (token < last || !isHeld(own.lease(session, token), now)) return;
+    if (!this.isEntered || token < last || !isHeld(own.lease(session, token), now)) return;
     this.state = { type: 'leading', token, session, since: now.mono };
     context.effects.push({ type: 'acquired', election: this.name, token });
   }
@@ -121,7 +131,7 @@ export class Election {
   private take(record: ElectionRecord<ElectionContent> | undefined, now: Instant): number {
     const { context, candidates, session, takesPart } = this.node;
     const id = session.id(now);
-    if (id === undefined || !takesPart()) return Infinity;
+    if (id === undefined || !this.isEntered || !takesPart()) return Infinity;
     const holder = record?.content.session;
     if (holder !== undefined && holder !== id && candidates.get(holder) !== undefined) {
       this.vacancy = undefined;

@@ -14,6 +14,7 @@ import type {
   ElectionRecord,
 } from './machine.js';
 import { Session } from './session.js';
+import { Sweep } from './sweep.js';
 
 interface Entered {
   readonly election: Election;
@@ -29,9 +30,10 @@ class Elections implements ElectionMachine {
   private readonly candidates: Candidates;
   private readonly records = new Map<string, ElectionRecord<ElectionContent>>();
   private readonly entered = new Map<string, Entered>();
-  /** The names in `entered`. A new list for each change. */
+  /** The elections in which this node is a candidate. A new list for each change. */
   private names: readonly string[] = [];
   private readonly node: ElectionNode;
+  private readonly sweep: Sweep;
   private isLeaving = false;
   private goesLast = false;
   /** Registers have changed in this turn. A holder's session may follow after its election. */
@@ -42,6 +44,7 @@ class Elections implements ElectionMachine {
     this.context = new ElectionContext(config);
     this.candidates = new Candidates(config.isStarting);
     this.session = new Session(this.context);
+    this.sweep = new Sweep(this.context, this.candidates, this.records);
     this.node = {
       context: this.context,
       session: this.session,
@@ -60,12 +63,13 @@ class Elections implements ElectionMachine {
     this.sessionId = id;
     for (const [name, entered] of this.entered)
       if (entered.reviewAt <= now.mono) this.review(name, entered, now);
+    this.sweep.review(now.mono);
     return this.context.take();
   }
 
   nextDeadline(): number {
     if (this.isChanging) return -Infinity;
-    let next = this.session.nextDeadline(this.names);
+    let next = Math.min(this.session.nextDeadline(this.names), this.sweep.nextDeadline());
     for (const { reviewAt } of this.entered.values()) next = Math.min(next, reviewAt);
     return next;
   }
@@ -82,7 +86,10 @@ class Elections implements ElectionMachine {
   }
 
   leaders(): ReadonlyMap<string, ElectionLeader | null> {
-    const names = new Set([...this.records.keys(), ...this.names]);
+    const used = [...this.records].filter(([name, { content }]) =>
+      this.candidates.isUsed(name, content.session),
+    );
+    const names = new Set([...used.map(([name]) => name), ...this.names]);
     return new Map(Array.from(names, (name) => [name, this.leader(name)]));
   }
 
@@ -90,6 +97,8 @@ class Elections implements ElectionMachine {
     switch (input.type) {
       case 'enter':
         return this.enter(input.election);
+      case 'exit':
+        return this.exit(input.election);
       case 'session':
         this.isChanging = true;
         this.candidates.change(input.id, input.content, now.mono);
@@ -98,6 +107,7 @@ class Elections implements ElectionMachine {
         this.isChanging = true;
         if (input.record === undefined) this.records.delete(input.election);
         else this.records.set(input.election, input.record);
+        if (input.record && input.record.content.session === this.sessionId) this.track(input.election);
         return this.changed(input.election);
       case 'answered':
         if (this.session.answered(input.request, input.outcome, now)) return;
@@ -127,10 +137,31 @@ class Elections implements ElectionMachine {
   }
 
   private enter(name: string): void {
-    if (this.entered.has(name)) return;
-    const election = new Election(name, this.node);
-    this.entered.set(name, { election, reviewAt: 0, leader: null });
-    if (this.config.isCandidate) this.names = [...this.entered.keys()];
+    const entered = this.track(name);
+    if (entered.election.isEntered) return;
+    entered.election.isEntered = true;
+    entered.leader = null;
+    this.changed(name);
+    if (this.config.isCandidate) this.names = [...this.names, name];
+  }
+
+  private exit(name: string): void {
+    const election = this.entered.get(name)?.election;
+    if (!election?.isEntered) return;
+    election.isEntered = false;
+    election.lose('leaving');
+    this.changed(name);
+    if (this.config.isCandidate) this.names = this.names.filter((each) => each !== name);
+  }
+
+  private track(name: string): Entered {
+    const entered = this.entered.get(name) ?? {
+      election: new Election(name, this.node),
+      reviewAt: 0,
+      leader: null,
+    };
+    this.entered.set(name, entered);
+    return entered;
   }
 
   /** Reviews this election soon; without a name, all of them. */
@@ -146,6 +177,7 @@ class Elections implements ElectionMachine {
       this.context.effects.push({ type: 'leaderChanged', election: name, leader });
     }
     entered.reviewAt = entered.election.review(this.records.get(name), now);
+    if (entered.election.isOver) this.entered.delete(name);
   }
 }
 

@@ -63,6 +63,8 @@ export interface ElectionConfig {
   readonly rebalanceAfterMs: number;
   /** Whether one node is a quorum, so no other one can lead without it. Called when it matters. */
   readonly isAlone: () => boolean;
+  /** Whether this node deletes the registers of elections without a candidate (L18). One node is enough. Default: false. */
+  readonly isSweeper?: () => boolean;
   /** Whether the node with this name is in its bootstrap hooks (L7). Default: no node is. */
   readonly isStarting?: (node: string) => boolean;
   /** The name of the node that should follow the node `last` in this election, if that must not be left to the hash (C14). */
@@ -79,7 +81,7 @@ export type ElectionOperation =
       readonly isUnique: boolean;
     }
   | { readonly type: 'renew'; readonly revision: number }
-  | { readonly type: 'delete' };
+  | { readonly type: 'delete'; readonly revision?: number };
 
 /** The result of an operation. `failed`: it may have been executed. */
 export type ElectionOutcome =
@@ -94,6 +96,8 @@ export type ElectionOutcome =
 export type ElectionInput =
   /** This node is a candidate in the election from now on. */
   | { readonly type: 'enter'; readonly election: string }
+  /** This node is no longer a candidate in the election, whose work has ended. */
+  | { readonly type: 'exit'; readonly election: string }
   /** A session's register has changed; undefined if it was deleted. */
   | { readonly type: 'session'; readonly id: string; readonly content: SessionContent | undefined }
   /** An election's register has changed; undefined if it was deleted. */
@@ -153,6 +157,6 @@ export interface ElectionMachine {
   lease(election: string): Lease;
   /** The leader, as far as this node knows; null if none is known. */
   leader(election: string): ElectionLeader | null;
-  /** The leaders of all elections in the cluster, as far as this node knows. */
+  /** The leaders of all elections in the cluster that have a candidate, as far as this node knows. */
   leaders(): ReadonlyMap<string, ElectionLeader | null>;
 }

@@ -18,7 +18,6 @@ const RETRY_MS = 50;
 interface Open {
   readonly id: string;
   readonly holder: Holder;
-  /** The list only grows, so its length stands for it in the holder. */
   elections: readonly string[];
   /** The call that waits for its answer. */
   request: number | undefined;
@@ -29,6 +28,8 @@ export class Session {
   /** Earliest monotonic time of the next session. Infinite after `close`. */
   private opensAt = 0;
   private closing: number | undefined;
+  /** Number of changes of the list of elections. It stands for the list in the holder. */
+  private changes = 0;
 
   constructor(private readonly context: ElectionContext) {}
 
@@ -50,9 +51,9 @@ export class Session {
   /** Opens or renews the session if it is time, or if `elections` is another list than before. */
   review(elections: readonly string[], now: Instant): void {
     const { open, context } = this;
-    const value = String(elections.length);
+    const isSame = open?.elections === elections;
+    const value = String(isSame ? this.changes : ++this.changes);
     if (open !== undefined) {
-      const isSame = open.elections === elections;
       open.elections = elections;
       return this.step(open, isSame ? { type: 'tick' } : { type: 'rewrite', value }, now);
     }

@@ -22,7 +22,7 @@ import {
   type LeaseInput,
   type LeaseLeader,
 } from './lease-step.js';
-import { pauseMs, type LeaseTiming } from './lease-timing.js';
+import { nextPollAt, nextRenewalAt, pauseMs, type LeaseTiming } from './lease-timing.js';
 import { StoredList } from './stored-list.js';
 import type { KeptList } from '../voter-list.js';
 
@@ -144,7 +144,8 @@ export class LeaseMachine {
     // A write is only executed in the era that this node knows.
     const era = input.type === 'read' ? input.era : this.observed.era;
     this.observed.see(input.lease, now, era);
-    this.readAt = now.mono + this.timing.pollMs;
+    this.readAt = nextPollAt(this.timing, now.mono);
+    if (input.type === 'read' && input.tokenFloor) this.observed.sent(input.tokenFloor);
     if (input.type === 'read') this.compare(now);
     else if (request.type === 'release') this.released(now);
     else this.granted(request, now);
@@ -279,7 +280,7 @@ export class LeaseMachine {
   private renewAt(term: { readonly renewed: Instant }): number {
     if (this.list?.isPending) return 0;
     // A missing record is created again at once. Other nodes wait for a full lease if they find none.
-    return this.observed.lease ? term.renewed.mono + this.timing.renewMs : 0;
+    return this.observed.lease ? nextRenewalAt(this.timing, term.renewed.mono) : 0;
   }
 
   /** Time from which this node may try to acquire the lease (L1). */

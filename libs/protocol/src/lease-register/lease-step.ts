@@ -8,7 +8,13 @@ import type { Eagerness } from '../machine.js';
 export type LeaseInput =
   | { readonly type: 'tick' }
   /** Response to `read`: the current record, and the era of the server that returned it. */
-  | { readonly type: 'read'; readonly lease: LeaseRecord | null; readonly era?: string | undefined }
+  | {
+      readonly type: 'read';
+      readonly lease: LeaseRecord | null;
+      readonly era?: string | undefined;
+      /** The next token must be greater, because a record with it may have been deleted (L3). */
+      readonly tokenFloor?: number;
+    }
   /** The record may have changed. It is undefined if only a read can show it, and may be late. */
   | { readonly type: 'noticed'; readonly lease: LeaseRecord | null | undefined }
   /** Response to `write`. */

@@ -31,6 +31,20 @@ export interface LeaseTiming {
   readonly rankMs: number;
   /** Time for which a node does not try to acquire the lease after it released it, in milliseconds. */
   readonly holdOffMs: number;
+  /** Renewals and polls fall on multiples of `renewMs`, so that those of all leases of a node can share a request. */
+  readonly keepsBeat?: boolean;
+}
+
+/** Time of the renewal after one that was sent at this time. */
+export function nextRenewalAt({ renewMs, keepsBeat }: LeaseTiming, sentAt: number): number {
+  return keepsBeat ? (Math.floor(sentAt / renewMs) + 1) * renewMs : sentAt + renewMs;
+}
+
+/** Time of the poll after an answer at this time. On a beat, it is never later than one and a half renewals. */
+export function nextPollAt(timing: LeaseTiming, answeredAt: number): number {
+  return timing.keepsBeat
+    ? nextRenewalAt(timing, answeredAt + timing.renewMs / 2)
+    : answeredAt + timing.pollMs;
 }
 
 /** The times for a lease of this duration in milliseconds. */

@@ -5,7 +5,7 @@
  *     leaseServerConformance('redis', () => ({ connect: () => redisLeases(url, randomUUID()) }));
  */
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
-import type { LeaseChange, LeaseRecord, LeaseRegister, LeaseServer } from '@nest-cluster/core';
+import type { LeaseChange, LeaseRecord, LeaseRegister, LeaseServer, LeaseState } from '@nest-cluster/core';
 import { optionalTests } from './optional-test.js';
 import { eventually, runner } from './suite.js';
 
@@ -57,6 +57,18 @@ export function leaseServerConformance(
       const written = await write(register, changeOf(lease, era));
       if (written === 'conflict') throw new Error('a change of the current record was refused');
       return written;
+    };
+
+    /** Writes as a node does, which sends a batch where it can. */
+    const store = async (server: LeaseServer, election: string): Promise<LeaseRecord> => {
+      const register = server.register(election);
+      if (server.elections?.exchange === undefined) return replace(register);
+      const { lease, era } = await read(register);
+      await server.elections.exchange(
+        [{ election, change: changeOf(lease, era) }],
+        AbortSignal.timeout(PATIENCE_MS),
+      );
+      return (await read(register)).lease as LeaseRecord;
     };
 
     beforeEach(async () => {
@@ -112,6 +124,57 @@ export function leaseServerConformance(
       const [server] = servers;
       for (const election of ['billing', 'Billing', 'a:b', 'ä*>.'])
         equal((await read(server?.register(election) as LeaseRegister)).lease, null, election);
+    });
+
+    test('lists the elections, and removes only an unchanged record (L18)', async () => {
+      await replace(await connect());
+      const [server] = servers;
+      if (server?.elections === undefined) return { doesNotApply: 'the server has no elections' };
+      const { elections } = server;
+      const signal = AbortSignal.timeout(PATIENCE_MS);
+      const [name, long] = ['ä*>. a:b', 'x'.repeat(257)];
+      const old = await store(server, name);
+      const current = await store(server, name);
+      await store(server, long);
+      await elections.remove(name, old, signal);
+      deepEqual([...(await elections.list(10, signal))].sort(), [long, name]);
+      await elections.remove(name, current, signal);
+      deepEqual(await elections.list(10, signal), [long]);
+      equal((await read(server.register(name))).lease, null);
+      await store(server, name);
+    });
+
+    test('applies the condition of each write in a batch, as it does to a single one (L1, L17)', async () => {
+      await connect();
+      const [server] = servers;
+      if (server?.elections?.exchange === undefined) return { doesNotApply: 'the server takes no batches' };
+      const { era } = await read(server.register());
+      const outdated = await replace(server.register('outdated'));
+      const [kept, current, taken, early] = await Promise.all(
+        ['outdated', 'current', 'taken', 'early'].map((name) => replace(server.register(name))),
+      );
+      const requests = [
+        { election: 'outdated', change: changeOf(outdated, era) },
+        { election: 'taken', change: changeOf(null, era) },
+        { election: 'early', change: changeOf(early ?? null, 'another era') },
+        { election: 'gone', change: changeOf(outdated, era) },
+        { election: 'current', change: changeOf(current ?? null, era), isQuiet: true },
+        { election: 'new "\\ \0 \ud800', change: changeOf(null, era) },
+      ];
+      const versionsOf = (states: readonly (LeaseState | 'conflict' | Error)[]) =>
+        states.map((state) =>
+          state === 'conflict' || state instanceof Error ? state : state.lease?.version,
+        );
+      const signal = AbortSignal.timeout(PATIENCE_MS);
+      const answers = versionsOf(await server.elections.exchange(requests, signal));
+      deepEqual(answers.slice(0, 4), ['conflict', 'conflict', 'conflict', 'conflict']);
+      const expected = [kept?.version, taken?.version, early?.version, undefined, ...answers.slice(4)];
+      const reads = requests.map(({ election }) => ({ election }));
+      deepEqual(versionsOf(await server.elections.exchange(reads, signal)), expected);
+      deepEqual(
+        versionsOf(await Promise.all(reads.map(({ election }) => read(server.register(election))))),
+        expected,
+      );
     });
 
     test('reports changes until the signal aborts', async () => {

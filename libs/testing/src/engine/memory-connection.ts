@@ -6,6 +6,7 @@ import {
   type EngineConnection,
   type EngineSpace,
   type EngineSpaceName,
+  type ElectionRecords,
   type LeaseRegister,
   type PubSub,
 } from '@nest-cluster/core';
@@ -99,6 +100,22 @@ export function memoryRegister({ server, line, cluster }: Access, key: string): 
       line.subscribe('lease', key, signal, (send) =>
         server.leaseChanges.subscribe(name, (text) => send(() => changed(leaseFromText(text)))),
       ),
+  };
+}
+
+export function memoryElections({ server, line, cluster }: Access): ElectionRecords {
+  return {
+    list: (limit, signal) =>
+      line.request({ part: 'lease', type: 'list', key: '' }, signal, () =>
+        Array.from(server.data.leases.keys(), (name) => JSON.parse(name) as [string, string])
+          .flatMap(([owner, key]) => (owner === cluster && key !== '' ? [key] : []))
+          .slice(0, limit),
+      ),
+    remove: (key, { version }, signal) =>
+      line.request({ part: 'lease', type: 'write', key }, signal, () => {
+        const name = JSON.stringify([cluster, key]);
+        if (server.data.leases.get(name) === version) server.data.leases.delete(name);
+      }),
   };
 }
 

@@ -2,6 +2,7 @@
 import type { ClusterEngine } from '@nest-cluster/core';
 import { inBackground, NODE_RUNTIME } from '@nest-cluster/core/internal';
 import {
+  memoryElections,
   memoryPubSub,
   memoryRegister,
   memorySessions,
@@ -100,7 +101,12 @@ export class MemoryEngine implements ClusterEngine {
         isReachable = value;
         if (!value) line.interrupt();
       },
-      lease: { leaseMs, guarantee, register: (election = '') => memoryRegister(access, election) },
+      lease: {
+        leaseMs,
+        guarantee,
+        register: (election = '') => memoryRegister(access, election),
+        elections: memoryElections(access),
+      },
       sessions: memorySessions(access),
       pubSub: memoryPubSub(access, textMax),
       schedules: memorySchedules(access),

@@ -54,6 +54,7 @@ export class ElectionDriver {
 
   forget(election: string): void {
     this.listeners.delete(election);
+    this.feed({ type: 'exit', election });
   }
 
   /** Ends the session. Resolves when other nodes can take over. */

@@ -29,7 +29,14 @@ export function inputOf(key: string, register: Register | undefined): ElectionIn
 
 export function operationOf({ key, operation }: Execution): RegisterOperation {
   if (operation.type === 'renew') return { ...operation, key };
-  if (operation.type === 'delete') return { type: 'delete', key, condition: { type: 'none' } };
+  if (operation.type === 'delete') {
+    const { revision } = operation;
+    return {
+      type: 'delete',
+      key,
+      condition: revision === undefined ? { type: 'none' } : { type: 'revision', revision },
+    };
+  }
   const { content, ...rest } = operation;
   return { ...rest, key, waitMs: 0, value: StoreValue.of(content, STORE_DEFAULTS.valueBytesMax).text };
 }

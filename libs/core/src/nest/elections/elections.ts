@@ -50,6 +50,9 @@ export class Elections {
       decisions.registers.listeners.set(space, ({ change: { key, register } }) =>
         this.current?.feed(inputOf(key, register)),
       );
+    leadership.departures.subscribe(
+      ({ election }) => leadership.entered.has(election) || offers.withdrawElection(election),
+    );
     node.register('elections', {
       enter: (self, running) =>
         this.start({
@@ -70,6 +73,7 @@ export class Elections {
       isCandidate,
       ttlMs: LEASES * options.leadership.leaseMs,
       rebalanceAfterMs: options.rebalanceAfterMs,
+      isSweeper: () => leadership.hasLease,
       isAlone: () => this.cluster.quorum === 1,
       isStarting: (name: string) => this.isStarting(name),
       findHeir: (election: string, last: string) => this.findHeir(election, last)?.name,
@@ -96,14 +100,10 @@ export class Elections {
   /** Ends the work, and releases the elections. Work that runs longer keeps them until the session ends. */
   async release(timeoutMs: number): Promise<void> {
     const { current, leadership } = this;
-    const rests = await Promise.all(
-      Array.from(leadership.entered.values(), (election) => election.finishCalls(timeoutMs)),
-    );
+    const rests = await Promise.all(leadership.listHeld().map((election) => election.finishCalls(timeoutMs)));
     current?.feed({ type: 'leave' });
     await Promise.all(
-      Array.from(leadership.entered.values(), (election) =>
-        election.endLeaderWork(Math.min(timeoutMs, ...rests)),
-      ),
+      leadership.listHeld().map((election) => election.endLeaderWork(Math.min(timeoutMs, ...rests))),
     );
     if (current === undefined || current.isWorking) return;
     // Without an answer, the session ends with its time to live.

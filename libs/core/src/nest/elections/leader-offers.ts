@@ -93,6 +93,10 @@ export class LeaderOffers {
     this.offer(`election:${election}`);
   }
 
+  withdrawElection(election: string): void {
+    void attempt('announce that it has left an election', () => this.space.delete(`election:${election}`));
+  }
+
   offerMethod(label: string, election: string | undefined): void {
     const key = `${METHOD}${label}${suffixOf(election)}`;
     this.methods.set(election, (this.methods.get(election) ?? new Set<string>()).add(key));

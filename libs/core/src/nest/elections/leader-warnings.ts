@@ -48,7 +48,13 @@ export class LeaderWarnings {
 
   private reviewLater(what: string, ms: number, review: () => unknown): void {
     this.timers.get(what)?.();
-    this.timers.set(what, this.runtime.background(ms, review));
+    this.timers.set(
+      what,
+      this.runtime.background(ms, () => {
+        this.timers.delete(what);
+        review();
+      }),
+    );
   }
 
   private leads(incarnation: string): boolean {
@@ -56,7 +62,8 @@ export class LeaderWarnings {
   }
 
   private reviewEnd(name: string): void {
-    const election = this.leadership.election(name);
+    const election = this.leadership.findElection(name);
+    if (election === undefined) return;
     const holds = (): boolean =>
       election.isWorking && !election.isLeader() && (election.leader === null || election.isLastLeader);
     const text = `the election ${name} gets no new leader, because work of its last term still runs on this node. Make that work end on its signal, or restart this node`;

@@ -65,6 +65,7 @@ export class YieldingCandidate {
       opened: () => leadership.holdsWork || this.stopWaiting(),
       release: () => this.stop(),
     });
+    leadership.departures.subscribe((election) => this.overstays.delete(election));
     offers.changes.subscribe(() => this.reviewLater());
     clock.outvotes.subscribe(() => this.reviewLater());
   }

@@ -33,7 +33,9 @@ export interface LeaderOnlyOptions {
 }
 
 /** An alias, so that a provider of ours does not count as an application's use of the leadership. */
-export type Elected = Leadership & Pick<ClusterLeadership, 'election'>;
+export type Elected = Leadership &
+  Pick<ClusterLeadership, 'election'> &
+  Partial<Pick<ClusterLeadership, 'declared'>>;
 
 /** The two ways of a forwarded call. They give the same answer. */
 export interface Forwarder {
@@ -91,6 +93,7 @@ export function electionNameOf(method: object): string | undefined {
 export function electionOf(method: object, leadership: Elected | undefined): Leadership | undefined {
   const name = electionNameOf(method);
   if (name === undefined || typeof leadership?.election !== 'function') return leadership;
+  leadership.declared?.add?.(name);
   return leadership.election(name) ?? leadership;
 }
 

@@ -163,7 +163,7 @@ export class LeaderTerm {
 /** Terms whose lease is not released yet. There may be several, because work can outlive its term. */
 export class UnsettledTerms {
   private readonly terms = new Set<LeaderTerm>();
-  private allSettled: (() => void) | undefined;
+  private readonly waiting: (() => void)[] = [];
 
   get isWorking(): boolean {
     return [...this.terms].some((term) => term.isWorking);
@@ -188,11 +188,11 @@ export class UnsettledTerms {
 
   delete(term: LeaderTerm): void {
     this.terms.delete(term);
-    if (this.terms.size === 0) this.allSettled?.();
+    if (this.terms.size === 0) for (const resolve of this.waiting.splice(0)) resolve();
   }
 
   /** Resolves when all terms are settled. */
   async settled(): Promise<void> {
-    if (this.terms.size > 0) await new Promise<void>((resolve) => (this.allSettled = resolve));
+    if (this.terms.size > 0) await new Promise<void>((resolve) => this.waiting.push(resolve));
   }
 }

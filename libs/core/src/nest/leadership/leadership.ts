@@ -379,6 +379,15 @@ export abstract class Leadership {
     if (this.term?.needsRenewals) this.provider?.stepDown();
   }
 
+  /** @internal Ends the candidacy for good. The lease is released when the work has ended, however long that takes (L4). */
+  async withdraw(): Promise<void> {
+    this.mayLead = false;
+    this.stepDown();
+    await this.starting?.catch(() => undefined);
+    await this.unsettled.settled();
+    await this.stop();
+  }
+
   /** @internal Ends the term, because the provider has failed. */
   loseLeadership(reason: LossReason): void {
     if (this.term !== undefined) this.lost(this.term.token, reason);

@@ -45,7 +45,7 @@ interface Streak {
 }
 
 export class Task {
-  private isRunning = false;
+  isRunning = false;
   private next: TermEvent | undefined;
   private streak: Streak | undefined;
 

@@ -17,6 +17,7 @@ import type { LeadershipListener, LeadershipSelf, LeaderView } from '../../ports
 import type { LeaseRegister } from '../../ports/lease-register.js';
 import { pause, type BackgroundRuntime, type Cancel } from '../../ports/runtime.js';
 import { retryAfterOf, messageOf, stackOf } from '../../ports/unknown-value.js';
+import { requestInTime } from './request-in-time.js';
 import { POLLED_ONLY, RequestLog } from './request-log.js';
 import { TextLogger } from '../text-logger.js';
 import { Stepper } from '../../planes/index.js';
@@ -60,7 +61,7 @@ export class LeaseDriver {
     const timing = leaseTiming(leaseMs);
     // Without a watch, the others notice a renewal or a release at their next read.
     const polled = { pollMs: timing.renewMs, holdOffMs: timing.holdOffMs + timing.renewMs };
-    this.timing = { ...timing, ...(register.watch === undefined && polled) };
+    this.timing = { ...timing, ...(register.watch === undefined && polled), keepsBeat: register.isBatched };
     this.machine = new LeaseMachine(
       listener.listed ? { ...self, keepsList: true } : self,
       this.timing,
@@ -140,7 +141,9 @@ export class LeaseDriver {
 
   private async answer(kind: Action, request: (signal: AbortSignal) => Promise<LeaseInput>): Promise<void> {
     try {
-      const input = await this.inTime(request);
+      const input = await (this.register.isBatched
+        ? request(this.closing.signal)
+        : requestInTime(request, this.timing.requestTimeoutMs, this.runtime));
       this.answered();
       if (input.type === 'conflict') this.logConflict(kind);
       else this.requestLog.succeeded(kind);
@@ -150,26 +153,6 @@ export class LeaseDriver {
       this.requestLog.failed(kind, error);
       const retryAfterMs = retryAfterOf(error);
       this.take({ type: 'failed', ...(retryAfterMs !== undefined && { retryAfterMs }) });
-    }
-  }
-
-  /** Ignores an answer that comes too late (T3). */
-  private async inTime<Answer>(request: (signal: AbortSignal) => Promise<Answer>): Promise<Answer> {
-    const { requestTimeoutMs } = this.timing;
-    const timeout = new AbortController();
-    let callOff: Cancel = () => undefined;
-    try {
-      const answer = request(timeout.signal);
-      const late = new Promise<never>((_, reject) => {
-        callOff = this.runtime.after(requestTimeoutMs, () => {
-          const error = new Error(`no response within ${requestTimeoutMs} ms`);
-          reject(error);
-          timeout.abort(error);
-        });
-      });
-      return await Promise.race([answer, late]);
-    } finally {
-      callOff();
     }
   }
 

@@ -1,6 +1,7 @@
 /** The record of a lease as text, for systems that store text. */
 import { randomUUID } from 'node:crypto';
 import type { LeaseChange, LeaseHolder, LeaseRecord } from '@nest-cluster/protocol';
+import type { LeaseState } from '../../ports/lease-register.js';
 import { isRecord } from '../../ports/unknown-value.js';
 
 /** A record without a format has this one. A further field that older nodes may ignore and drop needs no new format. */
@@ -66,6 +67,15 @@ export function leaseFromText(text: string, version: string = text): LeaseRecord
     era,
     ...(typeof voters === 'string' && { voters }),
   };
+}
+
+/** One answer of `exchange()`. A foreign record fails only the request for its own election. */
+export function leaseStateFromText(text: string | undefined, era: string): LeaseState | Error {
+  try {
+    return { era, lease: text === undefined ? null : leaseFromText(text) };
+  } catch (error) {
+    return error instanceof Error ? error : new Error(String(error));
+  }
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {

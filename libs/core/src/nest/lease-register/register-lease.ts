@@ -14,6 +14,7 @@ import type {
 } from '../../ports/leadership-provider.js';
 import type { LeaseServer } from '../../ports/lease-register.js';
 import { BACKGROUND_RUNTIME, type BackgroundRuntime } from '../../ports/runtime.js';
+import { ElectionSweep } from './election-sweep.js';
 import { LeaseDriver } from './lease-driver.js';
 import { LimitLog } from './limit-log.js';
 import { SharedServer } from './shared-server.js';
@@ -41,6 +42,7 @@ export class RegisterLease implements LeadershipProvider {
   };
   private server: LeaseServer | undefined;
   private driver: LeaseDriver | undefined;
+  private sweep: ElectionSweep | undefined;
 
   constructor(
     readonly name: string,
@@ -71,11 +73,17 @@ export class RegisterLease implements LeadershipProvider {
     await this.stop();
     const server = await this.shared.enter(self.cluster);
     this.server = server;
-    const register = server.register(this.ofElection);
+    const named = this.shared.shareLeases(server, this.runtime);
+    const register = this.ofElection === undefined ? server.register() : named.register(this.ofElection);
+    if (this.ofElection === undefined && server.elections) {
+      this.sweep = new ElectionSweep(named, server.elections, this.runtime);
+      void this.sweep.run(() => this.leadsUntil() > 0);
+    }
     // Elections by name have the same limits.
     const limitLog = this.ofElection === undefined ? new LimitLog('ClusterLeadership', this.name) : undefined;
     const answered = (): void => limitLog?.note(server);
-    this.driver = new LeaseDriver(register, server.leaseMs, self, listener, this.runtime, answered);
+    const runtime = this.ofElection === undefined ? this.runtime : named.runtime;
+    this.driver = new LeaseDriver(register, server.leaseMs, self, listener, runtime, answered);
     this.driver.start();
   }
 
@@ -108,6 +116,7 @@ export class RegisterLease implements LeadershipProvider {
 
   async stop(): Promise<void> {
     const { driver } = this;
+    this.sweep?.stop();
     await driver?.stop();
     if (driver === undefined || this.driver !== driver) return;
     this.driver = undefined;

@@ -3,10 +3,13 @@
  * closes it.
  */
 import type { LeaseServer } from '../../ports/lease-register.js';
+import type { BackgroundRuntime } from '../../ports/runtime.js';
+import { NamedLeases } from './named-leases.js';
 
 export class SharedServer {
   private opened: Promise<LeaseServer> | undefined;
   private users = 0;
+  private named: NamedLeases | undefined;
 
   constructor(private readonly connect: (cluster: string) => Promise<LeaseServer> | LeaseServer) {}
 
@@ -25,6 +28,12 @@ export class SharedServer {
       if (this.opened === opened) this.opened = undefined;
       throw error;
     }
+  }
+
+  /** All elections by name on this server share their requests. */
+  shareLeases(server: LeaseServer, runtime: BackgroundRuntime): NamedLeases {
+    if (this.named?.server !== server) this.named = new NamedLeases(server, runtime);
+    return this.named;
   }
 
   async exit(): Promise<void> {

@@ -10,6 +10,7 @@ import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.j
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import {
   electionNameOf,
+  electionOf,
   isLeaderOnly,
   mayWork,
   otherwiseOf,
@@ -124,7 +125,7 @@ export class Listeners {
     let name = named === undefined ? label : `${label}:${named}`;
     for (let known = this.byName.get(name); known; known = this.byName.get((name += '+')))
       if (known.handlers[0]?.instance === instance) return known;
-    const election = named === undefined ? this.leadership : this.leadership.election(named);
+    const election = electionOf(method, this.leadership) ?? this.leadership;
     const listener = new Listener(name.replaceAll('*', '_'), label, election, this.events, this.parts);
     this.byName.set(name, listener);
     this.tasks.connect(

@@ -20,13 +20,17 @@ type TermChange = TermEvent | Loss;
 /** Aborted work ends within this time, in milliseconds. */
 const STUCK_MS = 20_000;
 
+/** For an election that this node has left. No lease has this token. */
+const NO_TOKEN = -1;
+
 @Injectable()
 export class Tasks {
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime,
-    @Inject(OWN_LEADERSHIP) private readonly own: Pick<ClusterLeadership, 'createFence' | 'election'>,
+    @Inject(OWN_LEADERSHIP)
+    private readonly own: Pick<ClusterLeadership, 'createFence' | 'findElection' | 'declared' | 'departures'>,
     @Inject(ClusterLeadership) leadership: Partial<Pick<ClusterLeadership, 'election'>>,
     @Inject(LeaderOffers) offers: LeaderOffers,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
@@ -37,7 +41,10 @@ export class Tasks {
       if (type !== 'leadershipAcquired' && type !== 'electionAcquired') return undefined;
       // With a wildcard, the application enters its elections as it needs them.
       const election = pattern?.includes('*') === false ? pattern : undefined;
-      if (election !== undefined) leadership.election?.(election);
+      if (election !== undefined) {
+        leadership.election?.(election);
+        this.own.declared.add(election);
+      }
       if (election !== undefined || type === 'leadershipAcquired') offers.offerMethod(label, election);
       return this.connect(
         type,
@@ -71,16 +78,27 @@ export class Tasks {
         );
     };
     if (current) begin(current);
+    const departures = this.own.departures.subscribe(({ election }) => {
+      const task = tasks.get(election);
+      if (task === undefined || task.isRunning) return;
+      timers.get(task)?.();
+      timers.delete(task);
+      tasks.delete(election);
+    });
     return this.events.attach(type, {
       deliver: (event) => void (event.type === type && matches(event) && begin(event)),
-      close: () => timers.forEach((cancel) => cancel()),
+      close: () => {
+        departures.unsubscribe();
+        timers.forEach((cancel) => cancel());
+      },
     });
   }
 
   /** After a clean loss, the lease waits for its handlers. After any other, they would overwrite the state of the next leader (X8). */
   private fence(event: TermChange, act: () => unknown): Promise<void> | undefined {
     const name = electionOf(event);
-    const fence = (name === undefined ? this.own : this.own.election(name)).createFence(event.token);
+    const election = name === undefined ? this.own : this.own.findElection(name);
+    const fence = election?.createFence(event.token) ?? this.own.createFence(NO_TOKEN);
     const end = (): void => void (fence.check = undefined);
     let ended: Promise<void> | undefined;
     try {
@@ -93,6 +111,8 @@ export class Tasks {
 
   private connectLosses(type: Loss['type'], { matches, call, label }: EventHandler): () => void {
     const queues = new Map<string | undefined, Receiver<ClusterEvent>>();
+    // The work of a term includes the handlers of its loss, so the queue is empty then.
+    const departures = this.own.departures.subscribe(({ election }) => queues.delete(election));
     // Only events of this type reach the queues.
     const handle = (event: ClusterEvent): unknown => this.fence(event as Loss, () => call(event));
     return this.events.attach(type, {
@@ -102,7 +122,10 @@ export class Tasks {
         queues.set(electionOf(event), queue);
         queue.deliver(event);
       },
-      close: () => queues.forEach((queue) => queue.close()),
+      close: () => {
+        departures.unsubscribe();
+        queues.forEach((queue) => queue.close());
+      },
     });
   }
 

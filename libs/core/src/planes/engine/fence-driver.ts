@@ -1,6 +1,6 @@
 /** Runs the fence against a mesh (G7), and lets elections use the leases only behind it. */
 import type { MeshFence, FenceEffect, FenceInput, LeaseRecord } from '@nest-cluster/protocol';
-import type { LeaseRegister, LeaseServer } from '../../ports/lease-register.js';
+import type { ElectionRecords, LeaseRegister, LeaseServer } from '../../ports/lease-register.js';
 import { MachineDriver } from '../machine-driver.js';
 import type { EngineAccess } from './engine-access.js';
 
@@ -52,6 +52,21 @@ export function fenceLeases(server: LeaseServer, admission: Admission): LeaseSer
       return server.limits;
     },
     register: (election) => fenceRegister(server.register(election), election === undefined, admission),
+    elections: server.elections && fenceElections(server.elections, admission),
+  };
+}
+
+function fenceElections(records: ElectionRecords, admission: Admission): ElectionRecords {
+  const exchange = records.exchange?.bind(records);
+  return {
+    list: (limit, signal) => records.list(limit, signal),
+    remove: (election, base, signal) => records.remove(election, base, signal),
+    exchange:
+      exchange &&
+      (async (requests, signal) => {
+        if (requests.some(({ change }) => change)) await admission.awaitJoin(signal);
+        return exchange(requests, signal);
+      }),
   };
 }
 

@@ -2,7 +2,7 @@
 import { ClusterError, type CronRecord } from '@nest-cluster/protocol';
 import type { RunRow } from '../../../../ports/run-log.js';
 import type { ScheduleWrite } from '../../../../ports/schedule-index.js';
-import { ConcurrencyLimit } from '../../../store/engine/concurrency-limit.js';
+import { ConcurrencyLimit } from '../../../../ports/concurrency-limit.js';
 import type { RecordStore, WritePurpose, Written } from '../record-store.js';
 import { encoded, idOf, type StoredRecord } from '../keys-and-encoding.js';
 import type { IndexRequests, WriteOutcome } from './index-requests.js';

@@ -7,7 +7,7 @@ import { orAborted } from '../../../../ports/abort.js';
 import { inBackground, type Cancel } from '../../../../ports/runtime.js';
 import type { ScheduleTransaction } from '../../../../ports/schedule-index.js';
 import { afterWaiting } from '../../../../ports/wait-clock.js';
-import { ConcurrencyLimit } from '../../../store/engine/concurrency-limit.js';
+import { ConcurrencyLimit } from '../../../../ports/concurrency-limit.js';
 import { holdsWithin } from '../../../with-timeout.js';
 import type { RecordStore } from '../record-store.js';
 import type { IndexRequests } from './index-requests.js';

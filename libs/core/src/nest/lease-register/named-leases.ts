@@ -1,0 +1,78 @@
+/** The records of the elections by name on one connection. Their requests leave room for those of the cluster's lease (L17). */
+import { invariant, leaseTiming } from '@nest-cluster/protocol';
+import { orAborted } from '../../ports/abort.js';
+import { ConcurrencyLimit } from '../../ports/concurrency-limit.js';
+import type { LeaseRegister, LeaseServer, LeaseState } from '../../ports/lease-register.js';
+import type { BackgroundRuntime } from '../../ports/runtime.js';
+import { LeaseBatches } from './lease-batches.js';
+import { shareTimers } from './shared-timers.js';
+
+/** Its record has the greatest token of all forgotten elections (L3). No name of an application is that long. */
+export const FORGOTTEN = 'forgotten-elections'.padEnd(257, '-');
+/** Number of requests under way to a system that takes no batches. */
+const REQUESTS_MAX = 64;
+
+type Requests = Pick<LeaseRegister, 'read' | 'write'>;
+
+export class NamedLeases {
+  /** For the candidates. */
+  readonly runtime: BackgroundRuntime;
+  private readonly batches: LeaseBatches | undefined;
+  private readonly limit = new ConcurrencyLimit(REQUESTS_MAX);
+  private floorRead: Promise<LeaseState> | undefined;
+
+  constructor(
+    readonly server: LeaseServer,
+    runtime: BackgroundRuntime,
+  ) {
+    this.runtime = server.elections?.exchange ? shareTimers(runtime) : runtime;
+    const exchange = server.elections?.exchange?.bind(server.elections);
+    this.batches =
+      exchange && new LeaseBatches(exchange, leaseTiming(server.leaseMs).requestTimeoutMs, runtime);
+  }
+
+  /** The register for a candidate. */
+  register(election: string): LeaseRegister {
+    const register = this.server.register(election);
+    const { read, write } = this.openRecord(election, register);
+    return {
+      subject: register.subject,
+      tokenPlace: register.tokenPlace,
+      isBatched: this.batches !== undefined,
+      read: async (signal) => {
+        const state = await read(signal);
+        if (state.lease !== null || this.server.elections === undefined) return state;
+        return { ...state, tokenFloor: (await this.readFloor(signal)).lease?.token ?? 0 };
+      },
+      write,
+      watch: register.watch?.bind(register),
+    };
+  }
+
+  openRecord(election: string, register = this.server.register(election)): Requests {
+    const { batches, limit } = this;
+    if (batches === undefined)
+      return {
+        read: (signal) => limit.run(() => orAborted(register.read(signal), signal), signal),
+        write: (change, signal) => limit.run(() => orAborted(register.write(change, signal), signal), signal),
+      };
+    return {
+      read: async (signal) => {
+        const answer = await batches.send({ election }, signal);
+        invariant(answer !== 'conflict', 'a read has no condition');
+        return answer;
+      },
+      write: async (change, signal) => {
+        const answer = await batches.send({ election, change }, signal);
+        return (answer !== 'conflict' && answer.lease) || 'conflict';
+      },
+    };
+  }
+
+  /** Elections can share a read: a candidate reads again and again while it waits a whole lease for a missing record. */
+  private readFloor(signal: AbortSignal): Promise<LeaseState> {
+    return (this.floorRead ??= this.openRecord(FORGOTTEN)
+      .read(signal)
+      .finally(() => (this.floorRead = undefined)));
+  }
+}
