@@ -16,6 +16,7 @@ declare -A package_of=(
   [epmd]=erlang-base
   [ip]=iproute2
   [nsd]=nsd
+  [nginx]=nginx-light
   [curl]=curl
   [jq]=jq
   [nft]=nftables

@@ -106,6 +106,30 @@ tests:
       - { eval_time: 3m45s, alertname: ClusterNoLeader, exp_alerts: [] }
       - { eval_time: 4m15s, alertname: ClusterNoLeader, exp_alerts: *leaderless }
 
+  - name: each new leader is blocked before its first scrape
+    interval: 1m
+    input_series:
+      - { series: 'cluster_leader{job="app", instance="a"}', values: '1 stale' }
+      - { series: 'cluster_leader{job="app", instance="b"}', values: '0x10' }
+      - { series: 'cluster_leader_token{job="app", instance="b"}', values: '7+1x10' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: ClusterNoLeader, exp_alerts: [] }
+      - { eval_time: 7m, alertname: ClusterNoLeader, exp_alerts: *leaderless }
+
+  - name: the workers follow the leader of another namespace, while the staging cluster has none
+    interval: 15s
+    input_series:
+      - { series: 'cluster_leader{job="app", namespace="api", instance="a"}', values: '1x30' }
+      - { series: 'cluster_leader_token{job="app", namespace="api", instance="a"}', values: '7x30' }
+      - { series: 'cluster_leader{job="app", namespace="workers", instance="b"}', values: '0x30' }
+      - { series: 'cluster_leader_token{job="app", namespace="workers", instance="b"}', values: '7x30' }
+      - { series: 'cluster_leader{job="app", namespace="staging", instance="c"}', values: '0x30' }
+      - { series: 'cluster_leader_token{job="app", namespace="staging", instance="c"}', values: '5x30' }
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{namespace="staging"}', value: 1 }]
+
   - name: the first scrape of the leader comes 45 s after that of another node
     interval: 15s
     input_series:

@@ -1,5 +1,5 @@
-# Alert rules for the metrics of @nest-cluster/prometheus. A cluster is the nodes with the same `job` and `namespace`. The label
-# `namespace` may be absent. The rules expect a scrape at least every 60 s.
+# Alert rules for the metrics of @nest-cluster/prometheus. Alerts are about the nodes with the same `job` and `namespace`. A cluster may
+# span namespaces, and the label may be absent. The rules expect a scrape at least every 60 s.
 # Checked and tested by: promtool check rules nest-cluster.rules.yml; promtool test rules nest-cluster.rules.test.yml
 # The annotation `runbook` is a path in the repository of nest-cluster.
 groups:
@@ -34,13 +34,32 @@ groups:
           summary: '{{ $labels.job }} may have lost acknowledged writes'
           description: 'GET /cluster/losses has the cause, and the dropped values.'
 
-      - alert: ClusterNoLeader
-        # Nodes are scraped at different moments, so the scrapes of a deploy can miss each leader. The other nodes still know it.
+      - record: job_namespace:cluster_leader:max
+        # Is 1 if a node of the namespace leads, or if its nodes follow the leader of another namespace, which has the same token.
         expr: >-
-          max by (job, namespace) (cluster_leader) == 0
+          max by (job, namespace) (
+            cluster_leader
+            or (
+              count_values by (job, namespace) ("token", cluster_leader_token > 0)
+              and on (job, token) count_values by (job) ("token", cluster_leader_token and cluster_leader == 1)
+            ) > bool 0
+          )
+
+      - alert: ClusterNoLeader
+        # Nodes are scraped at different moments, so the scrapes of a deploy can miss each leader. The other nodes still know it. New
+        # tokens excuse that for five minutes, because each new leader may also be blocked.
+        expr: >-
+          job_namespace:cluster_leader:max == 0
           unless on (job, namespace) (
-            (cluster_leader_token > 0 unless cluster_leader_token == cluster_leader_token offset 150s)
-            or (cluster_leader_token > 0 and on (job, namespace) max_over_time(cluster_leader[150s]) > 0)
+            cluster_leader_token > 0 and on (job, namespace) (
+              max_over_time(job_namespace:cluster_leader:max[150s]) > 0
+              or on (job, namespace) (
+                (cluster_leader_token unless cluster_leader_token == cluster_leader_token offset 150s)
+                unless on (job, namespace) (
+                  max_over_time(job_namespace:cluster_leader:max[5m]) == 0 and job_namespace:cluster_leader:max offset 5m
+                )
+              )
+            )
           )
         for: 30s
         labels:

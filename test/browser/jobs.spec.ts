@@ -48,7 +48,7 @@ describe('the jobs on the page', () => {
     await opened.says(invoices, /next run in[^]*0 2 29 2 \* Europe\/Warsaw/);
     await page.locator(invoices).getByRole('button', { name: 'Run now' }).click();
     await page.locator(`${invoices} .opener`).click();
-    await opened.says(`${invoices} tbody`, /\d+ m?s[^]*failed[^]*refused <ada@example.com>/);
+    await opened.says(`${invoices} tbody`, /\d+ s[^]*failed[^]*refused <ada@example.com>/);
     expect(await page.locator('#state-words').textContent()).toBe('Working, with warnings');
 
     await node.ask('crons', 'schedule', 'seat', { name: 'z/1', at: Date.now(), data: { fails: true } });

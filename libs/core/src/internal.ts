@@ -176,3 +176,4 @@ export { RunKeeper } from './nest/crons/history/run-keeper.js';
 export { findCronState, JobStatus } from './nest/crons/reporting/job-status.js';
 export { RunSearch } from './nest/crons/history/run-search.js';
 export { RUN_RESULTS, shortenMessage } from '@nest-cluster/protocol';
+export { fromJson, toJson } from './nest/store/backup/json-value.js';

@@ -39,6 +39,7 @@ import { ClusterReport } from './nodes/cluster-report.js';
 import { ElectionsController } from './nodes/elections.controller.js';
 import { LeaderController } from './nodes/leader.controller.js';
 import { NodeCommands } from './nodes/node-commands.js';
+import { Joining } from './events/joining.js';
 import { NodeRpc } from './peers/node-rpc.js';
 import { NodesController } from './nodes/nodes.controller.js';
 import { OwnView } from './nodes/own-view.js';
@@ -158,6 +159,7 @@ function managementModule(
       EventHub,
       JobEvents,
       EventHistory,
+      Joining,
       LoadReadings,
       LoadHistory,
       AuditLog,

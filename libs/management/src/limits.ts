@@ -13,6 +13,8 @@ export const ADDRESS_CHARS_MAX = 300;
 export const NODE_NAME_CHARS_MAX = 200;
 /** Maximum depth of JSON, as in the store. */
 export const DEPTH_MAX = 64;
+/** The same for JSON with types, in which a map takes three levels. The store checks the value. */
+export const TYPED_DEPTH_MAX = 3 * DEPTH_MAX + 1;
 export const ACKS = ['local', 'quorum', 'all'] as const;
 export const JOB_STATES = [
   'scheduled',

@@ -38,6 +38,8 @@ export interface CronResponse {
     /** The method itself has postponed the run until then. */
     readonly postponedTo?: number;
   } | null;
+  /** When a run was requested that no node has taken yet. Missing without one. */
+  readonly requestedAt?: number;
   /** The last run that has ended; null before the first one. */
   readonly last: CronStatus['last'];
   /** `failed` means that its last run has failed. `blocked` means that it is due, and no node runs it. */
@@ -132,6 +134,7 @@ export function responseOf(status: CronStatus, request: HttpRequest): CronRespon
     paused: isPaused,
     missed,
     running: run,
+    ...(status.requestedAt !== undefined && { requestedAt: status.requestedAt }),
     last,
     state: findCronState(status),
     // A stack names files of the server, which are not for the read-only token.

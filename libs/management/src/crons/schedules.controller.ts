@@ -120,7 +120,8 @@ function searchOf(request: HttpRequest): ScheduleSearch {
   const state = oneOf(request, 'state', JOB_STATES);
   const search = parameter(request, 'search')?.toLowerCase() ?? '';
   const matches = (each: CronStatus): boolean =>
-    each.id.toLowerCase().includes(search) && (!state || findCronState(each) === state);
+    each.id.toLowerCase().includes(search) &&
+    (!state || findCronState(each) === state || (state === 'failed' && each.isPaused && each.failures > 0));
   return {
     ...pageOf(request),
     handler: parameter(request, 'handler'),

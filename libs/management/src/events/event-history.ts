@@ -1,5 +1,5 @@
 /**
- * The last events about the cluster, from the start of the node. They show what happened before the page was opened. Events
+ * The last events about the cluster, also from before the start of the node. They show what happened before the page was opened. Events
  * about entries, members of groups and single nodes that are only suspected are not kept, because there are too many.
  */
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
@@ -10,6 +10,8 @@ import { NodeRpc } from '../peers/node-rpc.js';
 import { EventHub } from './event-hub.js';
 import { eventData, type EventData } from './event-record.js';
 import { JobEvents } from './job-events.js';
+import { Joining, type ToldHistory } from './joining.js';
+import { continueStory, isNews, joinEvents } from './story.js';
 
 /** Maximum number of events. They take less than 1 MB. */
 export const HISTORY_MAX = 500;
@@ -33,8 +35,8 @@ const KEPT: readonly ClusterEventType[] = [
 
 @Injectable()
 export class EventHistory implements OnModuleInit, OnApplicationShutdown {
-  private readonly kept: EventData[] = [];
-  private readonly actions: EventData[] = [];
+  private kept: EventData[] = [];
+  private actions: EventData[] = [];
   private readonly subscriptions: (() => void)[] = [];
   /** Wall clock from which the history is complete. */
   private since: number;
@@ -46,9 +48,11 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
     @Inject(EventHub) hub: EventHub,
     @Inject(JobEvents) private readonly jobs: JobEvents,
     @Inject(KeyMask) private readonly mask: KeyMask,
+    @Inject(Joining) joining: Joining,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.since = runtime.wall();
+    joining.takeHistory = (told) => this.takeHistory(told);
     rpc.onNews('action', (action) => {
       if (!isRecord(action)) return;
       this.keepAction(action);
@@ -75,6 +79,21 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
     };
   }
 
+  /** When the state or the leader has last changed, as far as the history goes back. */
+  findLastChange(type: 'stateChanged' | 'leaderChanged'): number {
+    return Number(this.kept.findLast((event) => event['type'] === type)?.['at'] ?? this.since);
+  }
+
+  private takeHistory({ since, events, older }: ToldHistory): void {
+    const isAction = ({ type }: EventData): boolean => type === 'managementAction';
+    const told = events.filter((event) => !isAction(event) && KEPT.some((type) => type === event['type']));
+    this.kept = continueStory(told, this.kept, new Set(older.map(({ incarnation }) => incarnation)));
+    this.actions = joinEvents(events.filter(isAction), this.actions).slice(-ACTIONS_MAX);
+    this.jobs.takeEarlier(events);
+    this.since = Math.min(since, this.since);
+    this.dropOldest();
+  }
+
   private keepAction(action: EventData): void {
     if (this.actions.push(action) > ACTIONS_MAX) this.actions.shift();
   }
@@ -85,9 +104,13 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
       this.keepAction(data);
       return this.rpc.publishNews('action', data);
     }
-    this.kept.push(data);
+    if (isNews(this.kept, data)) this.kept.push(data);
+    this.dropOldest();
+  }
+
+  private dropOldest(): void {
     if (this.kept.length <= HISTORY_MAX) return;
-    this.kept.shift();
+    this.kept = this.kept.slice(-HISTORY_MAX);
     this.since = Number(this.kept[0]?.['at'] ?? this.since);
   }
 }

@@ -12,6 +12,7 @@ import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-opti
 import { EventClient } from './event-client.js';
 import { eventData, type EventData } from './event-record.js';
 import { EventRing, frame } from './event-ring.js';
+import { Joining } from './joining.js';
 
 /** Time for which events are kept after the last client has gone, in milliseconds. */
 const LINGER_MS = 300_000;
@@ -29,6 +30,7 @@ export class EventHub implements BeforeApplicationShutdown {
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(KeyMask) private readonly mask: KeyMask,
+    @Inject(Joining) private readonly joining: Joining,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 
@@ -74,7 +76,11 @@ export class EventHub implements BeforeApplicationShutdown {
     const ring = (this.ring ??= new EventRing(this.mask));
     this.unsubscribe ??= this.events.subscribe(
       '*',
-      (event) => this.publishEvent(eventData(event, this.name(), this.mask)),
+      (event) =>
+        this.publishEvent({
+          ...eventData(event, this.name(), this.mask),
+          ...(this.joining.isActive && { joining: true }),
+        }),
       'the management events',
     );
     return ring;

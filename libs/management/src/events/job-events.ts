@@ -9,6 +9,7 @@ import { KeyMask } from '../access/key-mask.js';
 import { NodeRpc } from '../peers/node-rpc.js';
 import { EventHub } from './event-hub.js';
 import { eventData, type EventData } from './event-record.js';
+import { joinEvents } from './story.js';
 
 const TYPES: readonly ClusterEventType[] = ['cronFailed', 'cronMissed', 'cronInterrupted'];
 const KEPT_MAX = 200;
@@ -34,9 +35,7 @@ export class JobEvents implements OnModuleInit, OnApplicationShutdown {
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     rpc.onNews('jobEvents', (batch) => {
-      const told = (Array.isArray(batch) ? batch.slice(0, BATCH_MAX) : [])
-        .filter(isRecord)
-        .filter((event) => TYPES.some((type) => type === event['type']));
+      const told = (Array.isArray(batch) ? batch.slice(0, BATCH_MAX) : []).filter(isRecord).filter(isOfJob);
       this.keepEvents(told);
       for (const event of told) hub.publishEvent(event);
     });
@@ -55,6 +54,11 @@ export class JobEvents implements OnModuleInit, OnApplicationShutdown {
 
   list(): readonly EventData[] {
     return [...this.kept, ...this.batch];
+  }
+
+  /** Takes those of jobs from the history of an older node. */
+  takeEarlier(events: readonly EventData[]): void {
+    this.kept = joinEvents(events.filter(isOfJob), this.kept).slice(-KEPT_MAX);
   }
 
   private collectEvent(event: ClusterEvent): void {
@@ -76,4 +80,8 @@ export class JobEvents implements OnModuleInit, OnApplicationShutdown {
   private keepEvents(events: readonly EventData[]): void {
     this.kept = [...this.kept, ...events].slice(-KEPT_MAX);
   }
+}
+
+function isOfJob(event: EventData): boolean {
+  return TYPES.some((type) => type === event['type']);
 }

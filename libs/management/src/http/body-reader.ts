@@ -35,7 +35,7 @@ export class BodyReader {
   }
 
   /** Reads any JSON value. */
-  async read(request: HttpRequest): Promise<unknown> {
+  async read(request: HttpRequest, depthMax?: number): Promise<unknown> {
     const message = incomingOf(request);
     const { bytes, type, encoding } = bodyHeadOf(message);
     if (encoding !== undefined && encoding !== 'identity')
@@ -44,7 +44,7 @@ export class BodyReader {
     if (bytes !== undefined && bytes > this.bytesMax) throw tooLarge(this.bytesMax);
     const release = this.reserve(bytes ?? this.bytesMax);
     try {
-      return parseJson(await collect(message, this.bytesMax));
+      return parseJson(await collect(message, this.bytesMax), depthMax);
     } finally {
       release();
     }

@@ -156,6 +156,8 @@ function behind(request: HttpRequest, marker: string): string {
 }
 
 function decoded(text: string, what: string): string {
+  // Clients take these two names for steps in the path, even if they are encoded.
+  if (text === '@.' || text === '@..') return text.slice(1);
   try {
     return decodeURIComponent(text);
   } catch {

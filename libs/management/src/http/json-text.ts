@@ -18,9 +18,9 @@ const OPENING = new Set([0x5b, 0x7b]);
 const CLOSING = new Set([0x5d, 0x7d]);
 const NUMBER = /[-+.\deE]+/y;
 
-export function parseJson(bytes: Uint8Array): unknown {
+export function parseJson(bytes: Uint8Array, depthMax = DEPTH_MAX): unknown {
   const text = decodeBody(bytes);
-  inspect(text);
+  inspect(text, depthMax);
   try {
     return JSON.parse(text);
   } catch (error) {
@@ -44,7 +44,7 @@ function decodeBody(bytes: Uint8Array): string {
  * Throws if the text is nested too deeply, or contains a number that would lose precision. The parser checks
  * the syntax.
  */
-function inspect(text: string): void {
+function inspect(text: string, depthMax: number): void {
   let depth = 0;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
@@ -52,7 +52,7 @@ function inspect(text: string): void {
     else if (OPENING.has(code)) depth++;
     else if (CLOSING.has(code)) depth--;
     else if (code === MINUS || (code >= ZERO && code <= NINE)) at = inspectNumber(text, at);
-    if (depth > DEPTH_MAX) throw badRequest(`the body has more than ${DEPTH_MAX} levels`);
+    if (depth > depthMax) throw badRequest(`the body has more than ${depthMax} levels`);
   }
 }
 

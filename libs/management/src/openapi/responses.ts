@@ -180,7 +180,10 @@ const clusterParts = object({
   warnings,
 });
 
-export const cluster: Schema = withOptional(clusterParts, { voters });
+export const cluster: Schema = withOptional(clusterParts, {
+  voters,
+  joining: flag('the responding node is still joining, so its lists may be incomplete'),
+});
 
 export const command: Schema = object({
   node: text('the node that accepted the command'),
@@ -204,6 +207,7 @@ export const entry: Schema = {
     value: anything('any JSON'),
     exact: flag('false if JSON cannot represent the value, or it is truncated (marked by …)'),
     ttl: whole('milliseconds until it expires; missing if it does not'),
+    digest: text('with typed: identifies the value, for the parameter seen'),
   }),
   required: ['key', 'value', 'exact'],
 };
@@ -339,7 +343,9 @@ const cronProperties = {
   nodes: list(text('name of a node that can run it')),
 };
 
-export const cron: Schema = object(cronProperties);
+const requested = { requestedAt: whole('when a run was requested that no node has taken yet') };
+
+export const cron: Schema = withOptional(object(cronProperties), requested);
 
 export const schedules: Schema = object({
   handlers: list(
@@ -360,7 +366,10 @@ export const schedules: Schema = object({
     ),
   ),
   schedules: list(
-    object({ ...cronProperties, at: orNull(milliseconds), data: orNull(text('a short text for people')) }),
+    withOptional(
+      object({ ...cronProperties, at: orNull(milliseconds), data: orNull(text('a short text for people')) }),
+      requested,
+    ),
   ),
   cursor: orNull(text('cursor of the next page')),
 });

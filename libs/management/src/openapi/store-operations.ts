@@ -25,6 +25,7 @@ import {
 
 const key = { key: bounded(KEY_CHARS_MAX, 'the key, percent-encoded; 512 bytes of UTF-8 at most') };
 const ack = { ack: byDefault('quorum', choice(...ACKS)) };
+const typed = { typed: onlyTrue('values keep their types, as {"$": "Date", "v": "…"}') };
 const ifMatch = {
   'If-Match': formed(REVISION_TAG, text('only if the entry has this revision; see the ETag')),
 };
@@ -53,6 +54,7 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
   read: {
     summary: 'Read a key',
     path: key,
+    query: typed,
     answer: { description: 'the entry', schema: answers.entry },
     hasTag: true,
     errors: [404, 503],
@@ -64,6 +66,8 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
       ...ack,
       ttl: between(1, TTL_MS_MAX, 'milliseconds until it expires'),
       keepTtl: onlyTrue('keeps the expiry of the existing key, in place of ttl'),
+      ...typed,
+      seen: text('writes only if the value has this digest, or with absent only if the key does not exist'),
     },
     headers: { ...ifMatch, 'If-None-Match': choice('*') },
     body: {
@@ -97,6 +101,7 @@ const importedOptional = {
   dryRun: object({
     replaced: whole('writes that would replace an item'),
     keys: list(text('key of one of the first 100 writes')),
+    replacedKeys: list(text('key of one of the first 100 items that would be replaced')),
   }),
 };
 const selection = {

@@ -7,10 +7,12 @@ import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { assertNoEmptyKey, oneOf, pageOf, parameter, pathEnd, wholeNumber } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { Problem, badRequest, conditionFailed, methodNotAllowed } from '../http/problem.js';
-import { ACKS, TTL_MS_MAX } from '../limits.js';
+import { ACKS, TTL_MS_MAX, TYPED_DEPTH_MAX } from '../limits.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { Operation } from '../openapi/operation.js';
 import { keyOperations } from '../openapi/store-operations.js';
+import { writeEdit } from './key-edits.js';
+import { readTypedValue, typedValueOf } from './typed-value.js';
 import { StorePages } from './store-pages.js';
 import { plainValue } from '../http/plain-value.js';
 import { conditionOf, tagOf } from '../http/preconditions.js';
@@ -30,6 +32,8 @@ export interface EntryResponse {
   readonly exact: boolean;
   /** Milliseconds until it expires. Missing if it does not. */
   readonly ttl?: number;
+  /** With `?typed=true`: identifies the value, for `?seen=` of a write. */
+  readonly digest?: string;
 }
 
 @ManagementController('keys')
@@ -99,10 +103,8 @@ export class KeysController {
   async read(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
     const key = this.key(request);
     const ttl = this.ttlOf(key);
-    const { value, exact } = plainValue(
-      this.store.isConditional(key) ? await this.current(key, response) : this.store.peek(key),
-    );
-    answer(response, 200, { key, value, exact, ...lifeOf(ttl) } satisfies EntryResponse);
+    const stored = this.store.isConditional(key) ? await this.current(key, response) : this.store.peek(key);
+    answer(response, 200, { key, ...formOf(request, stored), ...lifeOf(ttl) } satisfies EntryResponse);
   }
 
   @Put('*key')
@@ -115,14 +117,22 @@ export class KeysController {
     if (keepsTtl && ttl !== undefined)
       throw badRequest('ttl and keepTtl exclude each other; send one of them');
     const expected = conditionOf(request);
-    const value = await this.bodies.read(request);
-    const life = lifeOf(keepsTtl ? this.ttlOf(key) : ttl);
+    const seen = parameter(request, 'seen');
+    if (seen !== undefined && expected !== undefined)
+      throw badRequest('seen and the headers with a condition exclude each other; send one of them');
+    const value = isTyped(request)
+      ? readTypedValue(await this.bodies.read(request, TYPED_DEPTH_MAX))
+      : await this.bodies.read(request);
+    let life = lifeOf(ttl);
+    const readLife = (): typeof life => (keepsTtl ? (life = lifeOf(this.ttlOf(key))) : life);
     await this.audit.recordAction(request, { action: 'key.write', target: key }, async () => {
-      if (expected === undefined) return this.store.set(key, value, { ack, ...life });
-      const write = () => this.store.set(key, value, { if: expected, ...life });
+      if (seen !== undefined) return writeEdit(this.store, { key, value, seen, ack, readLife });
+      if (expected === undefined) return this.store.set(key, value, { ack, ...readLife() });
+      const write = () => this.store.set(key, value, { if: expected, ...readLife() });
       response.header('ETag', tagOf(await this.conditionally(key, write)));
     });
-    answer(response, 200, { key, value, exact: true, ...life } satisfies EntryResponse);
+    const written = isTyped(request) ? typedValueOf(value) : { value };
+    answer(response, 200, { key, ...written, exact: true, ...life } satisfies EntryResponse);
   }
 
   @Delete('*key')
@@ -167,6 +177,16 @@ export class KeysController {
   private key(request: HttpRequest): string {
     return pathEnd(request, this.management.path, 'keys', 'key');
   }
+}
+
+function isTyped(request: HttpRequest): boolean {
+  return oneOf(request, 'typed', ['true']) !== undefined;
+}
+
+function formOf(request: HttpRequest, stored: unknown): Pick<EntryResponse, 'value' | 'exact' | 'digest'> {
+  if (isTyped(request)) return { ...typedValueOf(stored), exact: true };
+  const { value, exact } = plainValue(stored);
+  return { value, exact };
 }
 
 function lifeOf(ttl = Infinity): { readonly ttl?: number } {

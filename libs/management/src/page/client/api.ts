@@ -25,6 +25,8 @@ import type { AccessToken } from './access-token.js';
 const ANSWER_MS = 10_000;
 const DOWNLOAD_MS = 120_000;
 const BACKUP_MS = 3_600_000;
+const READS_MAX = 4;
+const UNAVAILABLE = [502, 503];
 
 export class CallError extends Error {
   constructor(
@@ -45,6 +47,8 @@ export interface WriteOptions {
   /** Empty: no expiry. Undefined: the key keeps its expiry. */
   readonly ttl: string | undefined;
   readonly ack: string;
+  /** The digest of the value that may be replaced, or `absent`. */
+  readonly seen: string;
 }
 
 type Call = Omit<RequestInit, 'headers'> & { readonly headers?: Readonly<Record<string, string>> };
@@ -52,7 +56,7 @@ type Call = Omit<RequestInit, 'headers'> & { readonly headers?: Readonly<Record<
 export class Api {
   /** Base address of the calls: the page's own address without its last segment. */
   private readonly base = location.pathname.replace(/\/ui\/?$/, '');
-  /** The node whose view the page shows. */
+  /** The node whose view the page shows. Empty while that is no member, so that any other may answer. */
   viewpoint = '';
   isReadOnly = false;
   /** A proxy may need `Authorization` for itself. It carries our token only if a guard insists. */
@@ -61,12 +65,11 @@ export class Api {
   constructor(private readonly access: AccessToken) {}
 
   cluster = () => this.call<ClusterResponse>('GET', '');
-  node = (name: string) => this.call<NodeDetailResponse>('GET', `/nodes/${encodeURIComponent(name)}`);
+  node = (name: string) => this.call<NodeDetailResponse>('GET', `/nodes/${segmentOf(name)}`);
   recovery = (mode: string) => this.call<ClusterResponse>('PUT', '', { recovery: mode });
   recover = (ended: readonly string[]) => this.call('POST', '/recover', { ended });
-  join = (name: string) => this.call('POST', `/nodes/${encodeURIComponent(name)}/join`);
-  end = (name: string, mode: string) =>
-    this.call('DELETE', `/nodes/${encodeURIComponent(name)}?mode=${mode}`);
+  join = (name: string) => this.call('POST', `/nodes/${segmentOf(name)}/join`);
+  end = (name: string, mode: string) => this.call('DELETE', `/nodes/${segmentOf(name)}?mode=${mode}`);
   history = () => this.call<HistoryResponse>('GET', '/history');
   load = (node: string, after: number) =>
     this.call<LoadHistoryResponse>(
@@ -77,7 +80,7 @@ export class Api {
   locks = (prefix: string) =>
     this.call<LocksResponse>('GET', `/locks${prefix && `?${new URLSearchParams({ prefix })}`}`);
   releaseLock = (key: string, token: number) =>
-    this.call('DELETE', `/locks/${encodeURIComponent(key)}?fencingToken=${token}`);
+    this.call('DELETE', `/locks/${segmentOf(key)}?fencingToken=${token}`);
   jobs = () => this.call<readonly CronResponse[]>('GET', '/crons');
   schedules = (query: URLSearchParams) => this.call<SchedulesResponse>('GET', `/schedules?${query}`);
   scheduleCounts = (handler: string) =>
@@ -89,17 +92,15 @@ export class Api {
     this.call<RunsResponse>('GET', `/runs?${new URLSearchParams(query)}`);
   runCounts = (query: string) => this.call<RunCountsResponse>('GET', `/runs/counts?${query}`);
   changeJob = (kind: string, name: string, action: string) =>
-    this.call('POST', `/${kind}/${encodeURIComponent(name)}/${action}`);
+    this.call('POST', `/${kind}/${segmentOf(name)}/${action}`);
   stepDown = () => this.call('DELETE', '/leader');
   elections = () => this.call<ElectionsResponse>('GET', '/elections');
-  endElection = (name: string) => this.call('DELETE', `/elections/${encodeURIComponent(name)}`);
-  entry = (key: string) => this.call<EntryResponse>('GET', keyPath(key));
+  endElection = (name: string) => this.call('DELETE', `/elections/${segmentOf(name)}`);
+  entry = (key: string) => this.call<EntryResponse>('GET', `${keyPath(key)}?typed=true`);
   remove = (key: string) => this.call('DELETE', keyPath(key));
   purge = () => this.call<{ readonly deleted: number }>('DELETE', '/keys?all=true');
-  difference = (id: string) =>
-    this.call<DifferenceResponse>('GET', `/partitions/${encodeURIComponent(id)}/diff`);
-  resolve = (id: string, choice: object) =>
-    this.call('POST', `/partitions/${encodeURIComponent(id)}/resolve`, choice);
+  difference = (id: string) => this.call<DifferenceResponse>('GET', `/partitions/${segmentOf(id)}/diff`);
+  resolve = (id: string, choice: object) => this.call('POST', `/partitions/${segmentOf(id)}/resolve`, choice);
 
   /** Saves a response as a file. A link could not send the token. */
   async download(path: string, name: string): Promise<void> {
@@ -133,12 +134,14 @@ export class Api {
     return this.call('GET', `/keys?${query}`);
   }
 
-  write(key: string, value: unknown, { ttl, ack }: WriteOptions): Promise<EntryResponse> {
+  write(key: string, json: string, { ttl, ack, seen }: WriteOptions): Promise<EntryResponse> {
     const query = new URLSearchParams({
       ack,
+      seen,
+      typed: 'true',
       ...(ttl === undefined ? { keepTtl: 'true' } : ttl !== '' && { ttl }),
     });
-    return this.call('PUT', `${keyPath(key)}?${query}`, value);
+    return this.callWithText('PUT', `${keyPath(key)}?${query}`, json);
   }
 
   /** The event stream, starting after `lastId`. */
@@ -149,14 +152,22 @@ export class Api {
     return body;
   }
 
-  private async call<Answer>(method: string, path: string, body?: unknown): Promise<Answer> {
+  private call<Answer>(method: string, path: string, body?: unknown): Promise<Answer> {
+    return this.callWithText(method, path, body === undefined ? undefined : JSON.stringify(body));
+  }
+
+  private async callWithText<Answer>(
+    method: string,
+    path: string,
+    body: string | undefined,
+  ): Promise<Answer> {
     const hasBody = body !== undefined;
     const headers = { ...(hasBody && { 'Content-Type': 'application/json' }) };
     const response = await this.fetch(path, {
       method,
       headers,
       signal: AbortSignal.timeout(ANSWER_MS),
-      ...(hasBody && { body: JSON.stringify(body) }),
+      ...(hasBody && { body }),
     });
     const answer: Answer = await response.json();
     await untilReleased();
@@ -185,10 +196,13 @@ export class Api {
       ...(bearer && { Authorization: `Bearer ${bearer}` }),
       ...(this.viewpoint && { 'X-Cluster-Viewpoint': encodeURIComponent(this.viewpoint) }),
     };
-    try {
-      return await fetch(this.base + path, { ...request, headers, cache: 'no-store' });
-    } catch {
-      throw new CallError(0, 'the node cannot be reached');
+    // Behind a load balancer, another attempt reaches another node. Only reads are repeated.
+    for (let left = (request.method ?? 'GET') === 'GET' ? READS_MAX : 1; ;) {
+      const response = await fetch(this.base + path, { ...request, headers, cache: 'no-store' }).catch(
+        () => undefined,
+      );
+      if (response === undefined) throw new CallError(0, 'the node cannot be reached');
+      if (--left === 0 || !this.viewpoint || !UNAVAILABLE.includes(response.status)) return response;
     }
   }
 }
@@ -200,10 +214,12 @@ export function saveFile(file: Blob, name: string): void {
 }
 
 function keyPath(key: string): string {
-  // Browsers treat these as relative path segments, even if they are encoded.
-  if (key === '.' || key === '..')
-    throw new CallError(400, `a browser cannot name the key ${key}; use another client`);
-  return `/keys/${encodeURIComponent(key)}`;
+  return `/keys/${segmentOf(key)}`;
+}
+
+/** Browsers take `.` and `..` for steps in the path, even if they are encoded. */
+function segmentOf(name: string): string {
+  return name === '.' || name === '..' ? `@${name}` : encodeURIComponent(name);
 }
 
 async function errorOf(response: Response): Promise<CallError> {

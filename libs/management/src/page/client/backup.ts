@@ -6,11 +6,15 @@ import { field, part, setText, show } from './dom.js';
 import { bytes, counted } from './format.js';
 
 const POLL_MS = 400;
+/** No answer, or that of a proxy. */
+const UNANSWERED = [0, 502, 504];
 const LINE_END = 10;
 const BROKEN = 'the download broke off, and no file was saved';
 
 export class Backup {
   private isBusy = false;
+  /** As the node has last reported it. */
+  private written = 0;
 
   constructor(
     private readonly api: Api,
@@ -42,7 +46,8 @@ export class Backup {
 
   private async export(): Promise<string> {
     showProgress('Exporting');
-    const reader = (await this.api.export(field('backup-prefix').value)).body?.getReader();
+    const prefix = field('backup-prefix').value;
+    const reader = (await this.api.export(prefix)).body?.getReader();
     const chunks: BlobPart[] = [];
     let lines = 0;
     let expected: number | undefined;
@@ -57,7 +62,8 @@ export class Backup {
     const file = new Blob(chunks);
     // A proxy may end a broken response like a complete one, so only the last line can tell.
     if (!/\n\{"type":"end",.*\}\n$/.test(await file.slice(-300).text())) throw new CallError(0, BROKEN);
-    saveFile(file, `cluster-export-${new Date().toISOString().slice(0, 10)}.jsonl`);
+    const scope = prefix && `prefix-${prefix.slice(0, 40).replaceAll(/[^\w.-]/g, '_')}-`;
+    saveFile(file, `cluster-export-${scope}${new Date().toISOString().slice(0, 10)}.jsonl`);
     return `Exported ${counted(lines - 2, 'item')}, ${bytes(file.size)}`;
   }
 
@@ -69,7 +75,7 @@ export class Backup {
       acceptEdits: String(field('import-edits').checked),
     };
     const plan = await this.upload(file, { ...query, dryRun: 'true' });
-    const { replaced = 0, keys = [] } = plan.dryRun ?? {};
+    const { replaced = 0, keys = [], replacedKeys = [] } = plan.dryRun ?? {};
     const found = `The file has ${counted(plan.total, 'item')}${prefix && ` with the prefix ${prefix}`}.`;
     if (plan.written + plan.kept === 0) return `${found} There is nothing to import: ${omissionsOf(plan)}.`;
     const text = [
@@ -77,18 +83,31 @@ export class Backup {
       `The import adds ${plan.written - replaced} and replaces ${replaced}.${replaced > 0 ? ' This cannot be undone.' : ''}`,
       `It leaves out the others: ${omissionsOf(plan)}.`,
     ].slice(0, plan.written < plan.total ? 3 : 2);
-    if (plan.written > keys.length) text.push(`These are the first ${keys.length} keys:`);
+    const [list, all] = replaced > 0 ? [replacedKeys, replaced] : [keys, plan.written];
+    text.push(
+      `It ${replaced > 0 ? 'replaces' : 'adds'} these${all > list.length ? `, and ${all - list.length} more` : ''}:`,
+    );
     if (
       !(await ask({
         title: `Import ${file.name}?`,
         text,
-        list: keys,
+        list,
         confirm: 'Import',
         isHarmless: replaced === 0,
       }))
     )
       return '';
-    const result = await this.upload(file, query).finally(this.imported);
+    this.written = 0;
+    const result = await this.upload(file, query)
+      .catch((error: unknown) => {
+        // Any other error is from the node, and says how far it came.
+        if (!(error instanceof CallError && UNANSWERED.includes(error.status))) throw error;
+        throw new CallError(
+          0,
+          `${error.message}. The import had written at least ${this.written} of ${counted(plan.written, 'item')}, and can be repeated`,
+        );
+      })
+      .finally(this.imported);
     return `Imported ${counted(result.total, 'item')}: ${result.written} written, ${omissionsOf(result)}`;
   }
 
@@ -108,8 +127,9 @@ export class Backup {
     if (!this.isBusy) return;
     if (state === 'receiving') showProgress('Uploading', received / file.size);
     if (state === 'verifying') showProgress('Verifying');
-    if (state === 'writing')
-      showProgress(`Writing ${counted(total, 'item')}`, (written + kept + expired) / total);
+    if (state !== 'writing') return;
+    this.written = written;
+    showProgress(`Writing ${counted(total, 'item')}`, (written + kept + expired) / total);
   }
 }
 

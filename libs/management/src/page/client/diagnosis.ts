@@ -89,6 +89,16 @@ export function needsAttention({ status, replaced }: NodeResponse): boolean {
   return status !== 'up' && status !== 'left' && !replaced;
 }
 
+/** True if the cluster has a quorum, and would lose it without this node. */
+export function costsQuorum(
+  { name, role, up }: NodeResponse,
+  { engine, state, size, quorum, voters }: ClusterResponse,
+): boolean {
+  if (engine || state === 'red' || role !== 'member' || !up) return false;
+  const { list = [], margin } = voters ?? {};
+  return list.length > 0 ? margin === 0 && list.some((voter) => voter.name === name) : size.current <= quorum;
+}
+
 export function lacksEngine({ warnings }: ClusterResponse): boolean {
   return warnings.some(({ code }) => code === 'CLUSTER_ENGINE_FAILED');
 }

@@ -28,7 +28,8 @@ export function drawing<Name extends keyof SVGElementTagNameMap>(
 
 export function button(label: string, act: () => unknown, attributes: Attributes = {}): HTMLButtonElement {
   const made = element('button', { type: 'button', ...attributes }, label);
-  made.addEventListener('click', () => void act());
+  // The second click of a double click would repeat the action, or undo it.
+  made.addEventListener('click', ({ detail }) => void (detail < 2 && act()));
   return made;
 }
 

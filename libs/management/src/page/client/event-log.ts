@@ -19,6 +19,8 @@ const SHOWN = 200;
 /** Two nodes that report the same within this time mean one event, in milliseconds. */
 const SAME_MS = 2_000;
 const OF_ENTRIES = ['storeWritten', 'storeDeleted', 'groupJoined', 'groupLeft'];
+/** The node that wins also gets the change of the leader. */
+const TOLD_TWICE = ['leadershipAcquired', 'electionAcquired'];
 const PROBLEMS = ['partitionDetected', 'decisionsLost', 'nameTaken', 'messagesMissed'];
 
 export class EventLog {
@@ -45,6 +47,7 @@ export class EventLog {
   }
 
   add(event: StreamedEvent): void {
+    if (TOLD_TWICE.includes(event.type)) return;
     const line = { id: ++this.lastId, at: event.at, kind: kindOf(event), text: describeEvent(event) };
     if (this.lines[line.kind].push(line) > SHOWN) this.lines[line.kind].shift();
     if (event.type !== 'page') this.lastAt = Math.max(this.lastAt, event.at);

@@ -25,12 +25,8 @@ function sentenceOf(event: StreamedEvent): string {
       return `the cluster is ${text('state')}, it was ${text('previous')}`;
     case 'leaderChanged':
       return event['leader'] === null ? 'no node leads' : `${leaderText(event['leader'])}`;
-    case 'leadershipAcquired':
-      return `${text('teller')} leads (token ${text('token')})`;
     case 'leadershipLost':
       return `${text('teller')} no longer leads: ${text('reason')}`;
-    case 'electionAcquired':
-      return `${text('teller')} leads ${text('election')} (token ${text('token')})`;
     case 'electionLost':
       return `${text('teller')} leads ${text('election')} no more: ${text('reason')}`;
     case 'electionChanged':

@@ -10,8 +10,8 @@ export function clock(at: number): string {
   return CLOCK.format(at);
 }
 
-/** The two largest units, such as `2 h 5 min`. */
-export function duration(ms: number): string {
+/** The largest units, such as `2 h 5 min`. */
+export function duration(ms: number, unitsMax = 2): string {
   const seconds = Math.max(0, Math.floor(ms / 1_000));
   const units: [string, number][] = [
     ['d', Math.floor(seconds / 86_400)],
@@ -22,7 +22,7 @@ export function duration(ms: number): string {
   const first = units.findIndex(([, count]) => count > 0);
   if (first < 0) return '0 s';
   return units
-    .slice(first, first + 2)
+    .slice(first, first + unitsMax)
     .filter(([, count]) => count > 0)
     .map(([unit, count]) => `${count} ${unit}`)
     .join(' ');
@@ -58,4 +58,21 @@ export function exactDuration(ms: number): string {
 
 export function dateTime(at: number): string {
   return new Date(at).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
+}
+
+/** An interval has no time zone, and its expression counts milliseconds. */
+export function describeRecurrence({
+  expression,
+  timeZone,
+}: {
+  readonly expression: string;
+  readonly timeZone: string;
+}): string {
+  const [interval, ms] = /^every (\d+) ms/.exec(expression) ?? [];
+  if (interval === undefined) return `${expression} ${timeZone}`;
+  const rest = Number(ms) % 1_000;
+  return expression.replace(
+    interval,
+    `every ${duration(Number(ms), Infinity)}${rest > 0 ? ` ${rest} ms` : ''}`,
+  );
 }

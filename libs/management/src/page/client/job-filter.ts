@@ -35,8 +35,9 @@ export function queryOf({ state, search, handler }: JobFilter, usesIndex: boolea
   return String(new URLSearchParams(Object.entries(query).filter(([, value]) => value !== '')));
 }
 
-/** A job waits for no place, so it is due only while no node runs it. */
+/** A job waits for no place, so it is due only while no node runs it. A failed one stays in sight when it is paused. */
 export function isInState(job: CronResponse, state: string): boolean {
+  if (state === 'failed' && job.state === 'paused') return job.failures > 0;
   return !state || job.state === (state === 'due' ? 'blocked' : state);
 }
 

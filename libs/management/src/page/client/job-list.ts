@@ -158,9 +158,7 @@ export class JobList {
 
   private noteTrouble(): void {
     const { handlers } = this.page;
-    const failed = this.jobs.filter(
-      ({ failures, paused, state }) => failures > 0 && !paused && state !== 'disabled',
-    );
+    const failed = this.jobs.filter(({ failures, state }) => failures > 0 && state !== 'disabled');
     const troubled = new Set([
       ...failed,
       ...this.jobs.filter(({ state }) => state === 'blocked'),
@@ -169,7 +167,8 @@ export class JobList {
     setText(part('jobs-alerts'), String(troubled.size || ''));
     const sentences = [
       ...failed.map(
-        ({ name, history }) => `The job ${name} failed: ${history[0]?.error ?? 'its node went down'}`,
+        ({ name, history, paused }) =>
+          `The ${paused ? 'paused ' : ''}job ${name} failed: ${history[0]?.error ?? 'its node went down'}`,
       ),
       ...handlers
         .filter(({ failing }) => failing > 0)
@@ -178,7 +177,7 @@ export class JobList {
     if (sentences.length > FINDINGS_MAX)
       sentences.splice(FINDINGS_MAX, Infinity, `${sentences.length - FINDINGS_MAX} more failed.`);
     // A job that is retried, or runs again, is not in the state `failed`.
-    const target = failed.every(({ state }) => state === 'failed') ? 'failedJobs' : 'jobs';
+    const target = failed.every((job) => isInState(job, 'failed')) ? 'failedJobs' : 'jobs';
     const findings: Finding[] =
       sentences.length > 0 ? [{ weight: 'warning', text: sentences.join(' '), target }] : [];
     const paused = this.pausedHandlers;

@@ -2,7 +2,7 @@
 import type { ScheduleHandlerStatus } from '@nest-cluster/core';
 import type { CronResponse } from '@nest-cluster/management/internal';
 import { arrange, button, element, setText, show } from './dom.js';
-import { counted, dateTime, duration, exactDuration, named } from './format.js';
+import { counted, dateTime, describeRecurrence, duration, named } from './format.js';
 import { explainDelay } from './lateness.js';
 import { addressOf } from './route.js';
 import { RESULT_SIGNS } from './run-row.js';
@@ -87,7 +87,7 @@ export function fillJobRow(
   const [latest] = history;
   const failed = history.find(({ stack }) => stack !== undefined);
   const find = (selector: string): HTMLElement => row.querySelector(selector) as HTMLElement;
-  const timing = job.at ? `once, ${dateTime(job.at)}` : `${job.expression} ${job.timeZone}`;
+  const timing = job.at ? `once, ${dateTime(job.at)}` : describeRecurrence(job);
   const upcoming =
     next === null
       ? 'no next run'
@@ -99,7 +99,14 @@ export function fillJobRow(
     latest && `${duration(now - latest.endedAt)} ago: ${job.failures > 0 ? error : latest.result}`;
   const texts = {
     '.badge': job.state,
-    '.next': running && job.state === 'running' ? `runs for ${duration(now - running.startedAt)}` : upcoming,
+    '.next': [
+      running && job.state === 'running'
+        ? `runs for ${duration(now - running.startedAt)}`
+        : job.requestedAt === undefined && upcoming,
+      job.requestedAt !== undefined && 'a run is requested',
+    ]
+      .filter(Boolean)
+      .join(', '),
     '.last': (ended ?? 'no run yet') + (job.missed > 0 ? `; ${job.missed} missed` : ''),
     '.delay': explainDelay(job, handler, now),
     '.pause': job.paused ? 'Resume' : 'Pause',
@@ -153,8 +160,10 @@ function pastRunRow({
   result,
   error,
 }: CronResponse['history'][number]): Element {
+  // This time includes the claim of the run, so it is too long by some milliseconds.
   const ms = endedAt - (startedAt ?? endedAt);
-  const times = startedAt === null ? ['–', '–'] : [dateTime(startedAt), exactDuration(ms)];
+  const times =
+    startedAt === null ? ['–', '–'] : [dateTime(startedAt), ms < 1_000 ? 'under 1 s' : duration(ms)];
   const cells = [...times, node, String(attempt ?? '–'), `${RESULT_SIGNS[result]} ${result}`, error ?? ''];
   return element(
     'tr',

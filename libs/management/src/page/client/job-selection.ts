@@ -8,7 +8,7 @@ import { attempt } from './toast.js';
 
 const ACTIONS: readonly JobAction[] = ['run', 'pause', 'resume', 'cancel'];
 const VERBS = { run: 'Run', pause: 'Pause', resume: 'Resume', cancel: 'Delete' } as const;
-const RESULTS = { run: 'started', pause: 'paused', resume: 'resumed', cancel: 'deleted' } as const;
+const RESULTS = { run: 'asked to run', pause: 'paused', resume: 'resumed', cancel: 'deleted' } as const;
 const DELETION = 'What is deleted does not run again. A current run is asked to stop.';
 /** A browser opens six connections to a host, and the page needs two for itself. */
 const CALLS_AT_ONCE = 4;

@@ -1,18 +1,29 @@
-/** Editor for one key: reads, writes and deletes its value as JSON, and shows changes by others. */
+/** Editor for one key: reads, writes and deletes its value as JSON with types, and shows changes by others. */
+import type { EntryResponse } from '@nest-cluster/management/internal';
 import { CallError, type Api } from './api.js';
 import { ask } from './dialog.js';
-import { field, part, setText, show } from './dom.js';
+import { field, menu, part, setText, show } from './dom.js';
 import { clock } from './format.js';
 import { attempt, showToast } from './toast.js';
 import type { StreamedEvent } from './event-source.js';
+
+const ABSENT = 'absent';
+const CONFLICT = 412;
 
 export class KeyEditor {
   key: string | undefined;
   /** The last value that was read or written, to detect edits. */
   private held = '';
+  /** The digest of that value. The node refuses to replace any other. */
+  private seen = ABSENT;
   /** The time to live that was last shown. Unless the user changes it, saving keeps the expiry. */
   private heldTtl = '';
+  /** What was stored while the user was editing. */
+  private newer: EntryResponse | undefined;
+  /** The last event about the key, in words. */
+  private lastChange = '';
   private unreadChanges = 0;
+  private isSaving = false;
 
   constructor(
     private readonly api: Api,
@@ -20,18 +31,18 @@ export class KeyEditor {
   ) {
     part('editor').addEventListener('submit', (event) => {
       event.preventDefault();
-      void this.save();
+      if (!this.isSaving) void this.save();
     });
     part('delete-key').addEventListener('click', () => void this.remove());
     part('reload-key').addEventListener('click', () => {
       this.text.focus();
-      void this.read();
+      if (this.newer) this.take(this.newer);
     });
   }
 
   create(prefix: string): void {
     this.key = undefined;
-    this.show('', prefix, true);
+    this.show(prefix, true);
     field('key').focus();
   }
 
@@ -43,62 +54,79 @@ export class KeyEditor {
 
   async open(key: string): Promise<void> {
     this.key = key;
-    this.show('', key, false);
+    this.show(key, false);
     part('editor-key').focus();
-    await this.read();
+    await this.refresh();
   }
 
-  /** Shows a change of the open key, unless the user is editing it. */
+  /** Shows a change of the open key. */
   told(key: string, event: StreamedEvent): void {
     if (key !== this.key) return;
-    const when = `${clock(event.at)} by ${String(event['node'])}`;
-    if (event.type === 'storeDeleted') {
-      this.heldTtl = '';
-      setText(part('editor-expiry'), '');
-      this.note(`${event['reason'] === 'expired' ? 'Expired' : 'Deleted'} at ${when}`);
-      return;
-    }
-    void this.readTtl();
-    if (this.isTyping) {
-      this.note(`Changed at ${when}, while you were editing`, true);
-      return;
-    }
-    if ('value' in event) this.hold(event['value']);
-    else void this.read();
-    this.note(`Changed at ${when}`);
+    const verb =
+      event.type === 'storeWritten' ? 'Changed' : event['reason'] === 'expired' ? 'Expired' : 'Deleted';
+    this.lastChange = `${verb} at ${clock(event.at)} by ${String(event['node'])}`;
+    void this.refresh();
   }
 
-  private async read(): Promise<void> {
-    const { key } = this;
-    if (key === undefined) return;
-    try {
-      const { value, exact, ttl } = await this.api.entry(key);
-      if (key !== this.key) return;
-      this.hold(value);
-      this.holdTtl(ttl);
-      this.note(exact ? '' : 'This value is not shown exactly: saving it would change it');
-    } catch (error) {
-      this.note(error instanceof CallError && error.status === 404 ? 'This key is gone' : String(error));
+  /** Reads the open key again, and keeps what the user has typed. A key that changes often causes one request at a time. */
+  async refresh(): Promise<void> {
+    if (this.unreadChanges++ > 0) return;
+    for (let { key } = this; key !== undefined; { key } = this) {
+      const changes = this.unreadChanges;
+      await this.read(key);
+      if (changes === this.unreadChanges) break;
     }
+    this.unreadChanges = 0;
+  }
+
+  private async read(key: string): Promise<void> {
+    const { seen, lastChange } = this;
+    const entry = await this.api.entry(key).catch((error: CallError) => error);
+    // If a save has ended meanwhile, this may be the value from before it.
+    if (key !== this.key || seen !== this.seen) return;
+    if (entry instanceof Error)
+      return entry.status === 404 ? this.showGone(lastChange) : this.note(String(entry));
+    this.holdTtl(entry.ttl);
+    if (entry.digest === seen) this.showNewer(undefined);
+    else if (this.text.value === this.held) this.hold(entry);
+    else this.showNewer(entry);
+    this.note(this.newer ? `${lastChange || 'Changed'}, while you were editing` : lastChange);
+  }
+
+  private showGone(lastChange: string): void {
+    this.seen = ABSENT;
+    this.heldTtl = '';
+    setText(part('editor-expiry'), '');
+    this.showNewer(undefined);
+    this.note(/^(Expired|Deleted)/.test(lastChange) ? lastChange : 'This key is gone');
   }
 
   private async save(): Promise<void> {
-    const key = this.key ?? field('key').value;
-    const parsed = parse(this.text.value);
+    const { key: open, seen } = this;
+    const key = open ?? field('key').value;
+    const json = compact(this.text.value);
     if (key === '') return showToast('the key is missing', 'failed');
-    if (parsed === undefined) return showToast('the value is not JSON; text needs quotes', 'failed');
+    if (json === undefined) return showToast('the value is not JSON; text needs quotes', 'failed');
     const typed = field('ttl').value;
-    const options = { ttl: typed !== '' && typed === this.heldTtl ? undefined : typed, ack: this.ack };
-    let ttl: number | undefined;
-    const isWritten = await attempt(`${key} was written`, async () => {
-      ({ ttl } = await this.api.write(key, parsed.value, options));
-    });
-    if (!isWritten) return;
-    this.key = key;
-    this.show(this.text.value, key, false);
-    this.hold(parsed.value);
-    this.holdTtl(ttl);
-    this.changed();
+    const ttl = typed !== '' && typed === this.heldTtl ? undefined : typed;
+    this.isSaving = true;
+    try {
+      const entry = await this.api.write(key, json, { ttl, ack: menu('ack').value, seen });
+      showToast(`${key} was written`);
+      if (open === this.key) this.take(entry);
+    } catch (error) {
+      showToast(String(error), 'failed');
+      if (error instanceof CallError && error.status === CONFLICT) await this.showConflict(key, open);
+    }
+    this.isSaving = false;
+  }
+
+  private async showConflict(key: string, open: string | undefined): Promise<void> {
+    const entry = await this.api.entry(key).catch(() => undefined);
+    if (open !== this.key) return;
+    if (entry === undefined) return this.refresh();
+    this.showNewer(entry);
+    this.note(open === undefined ? 'This key exists, with this value' : 'The key has this value now');
   }
 
   private async remove(): Promise<void> {
@@ -109,7 +137,16 @@ export class KeyEditor {
     if (await attempt(`${key} was deleted`, () => this.api.remove(key))) this.changed();
   }
 
-  private show(text: string, key: string, isNew: boolean): void {
+  /** Replaces all that the user has typed. */
+  private take(entry: EntryResponse): void {
+    this.key = entry.key;
+    this.show(entry.key, false);
+    this.hold(entry);
+    this.holdTtl(entry.ttl);
+    this.changed();
+  }
+
+  private show(key: string, isNew: boolean): void {
     show(part('editor'), true);
     show(part('editor-hint'), false);
     show(part('key-field'), isNew);
@@ -117,28 +154,23 @@ export class KeyEditor {
     show(part('delete-key'), !isNew);
     field('key').value = key;
     setText(part('editor-key'), key);
-    this.text.value = text;
-    this.held = text;
-    field('ttl').value = this.heldTtl = '';
+    this.text.value = this.held = field('ttl').value = this.heldTtl = this.lastChange = '';
+    this.seen = ABSENT;
     setText(part('editor-expiry'), '');
+    this.showNewer(undefined);
     this.note('');
   }
 
-  private hold(value: unknown): void {
-    this.held = JSON.stringify(value, null, 2);
-    this.text.value = this.held;
+  private hold(entry: EntryResponse): void {
+    this.text.value = this.held = textOf(entry);
+    this.seen = entry.digest ?? ABSENT;
+    this.showNewer(undefined);
   }
 
-  /** Events do not have the expiry. A key that changes often causes one request at a time. */
-  private async readTtl(): Promise<void> {
-    if (this.unreadChanges++ > 0) return;
-    for (let { key } = this; key !== undefined; { key } = this) {
-      const changes = this.unreadChanges;
-      const entry = await this.api.entry(key).catch(() => undefined);
-      if (entry !== undefined && key === this.key) this.holdTtl(entry.ttl);
-      if (changes === this.unreadChanges) break;
-    }
-    this.unreadChanges = 0;
+  private showNewer(entry: EntryResponse | undefined): void {
+    this.newer = entry;
+    setText(part('newer-value'), entry ? textOf(entry) : '');
+    for (const id of ['newer-value', 'reload-key']) show(part(id), entry !== undefined);
   }
 
   private holdTtl(ttl: number | undefined): void {
@@ -155,13 +187,8 @@ export class KeyEditor {
     );
   }
 
-  private note(text: string, canReload = false): void {
+  private note(text: string): void {
     setText(part('editor-note'), text);
-    show(part('reload-key'), canReload);
-  }
-
-  private get isTyping(): boolean {
-    return this.text.value !== this.held;
   }
 
   private get text(): HTMLTextAreaElement {
@@ -169,17 +196,19 @@ export class KeyEditor {
     if (!(text instanceof HTMLTextAreaElement)) throw new Error('the page has no place for the value');
     return text;
   }
-
-  private get ack(): string {
-    const select = part('ack');
-    return select instanceof HTMLSelectElement ? select.value : 'quorum';
-  }
 }
 
-function parse(text: string): { readonly value: unknown } | undefined {
+function textOf({ value }: EntryResponse): string {
+  return JSON.stringify(value, null, 2);
+}
+
+/** The JSON without its indentation; undefined for another text. The numbers stay as they were typed, so that the node can judge them. */
+function compact(text: string): string | undefined {
   try {
-    return { value: JSON.parse(text) };
+    JSON.parse(text);
   } catch {
     return undefined;
   }
+  // A string of JSON has no line break.
+  return text.replaceAll(/^[ \t]+/gm, '');
 }

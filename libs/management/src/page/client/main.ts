@@ -18,6 +18,7 @@ import { PartitionList } from './partition-list.js';
 import { currentView, onRoute, showView } from './route.js';
 import { RunChart } from './run-chart.js';
 import { RunList } from './run-list.js';
+import { drawStanding, standingOf, type Standing } from './standing.js';
 import { drawTimeline } from './timeline.js';
 import { drawTopology } from './topology.js';
 import { AccessToken } from './access-token.js';
@@ -49,6 +50,7 @@ class Page {
   private readonly elections = new ElectionList(this.api);
   private readonly partitions = new PartitionList(this.api, () => this.askNow());
   private cluster: ClusterResponse | undefined;
+  private standing: Standing = 'member';
   private lostAt: number | undefined;
   private timer: number | undefined;
   private isAsking = false;
@@ -103,7 +105,7 @@ class Page {
     if (this.cluster === undefined) this.followEvents();
     this.noticeReturn(cluster);
     this.cluster = cluster;
-    this.api.viewpoint = cluster.self;
+    this.takeStanding(standingOf(cluster));
     this.skewMs = (cluster.nodes.find(({ self }) => self)?.view?.at ?? Date.now()) - Date.now();
     document.body.classList.toggle('read-only', this.api.isReadOnly);
     document.body.classList.toggle('with-engine', Boolean(cluster.engine));
@@ -112,6 +114,13 @@ class Page {
     drawConnection('live', true);
     this.draw();
     if (performance.now() - this.listsReadAt >= LISTS_MS) this.readLists();
+  }
+
+  private takeStanding(standing: Standing): void {
+    const isBack = standing === 'member' && this.standing !== 'member';
+    this.standing = standing;
+    this.api.viewpoint = standing === 'member' ? (this.cluster?.self ?? '') : '';
+    if (isBack) this.readAgain();
   }
 
   private followEvents(): void {
@@ -125,7 +134,7 @@ class Page {
 
   /** Only the open view costs requests. The jobs are always read, because the navigation shows their failures. */
   private readLists(): void {
-    if (this.cluster === undefined) return;
+    if (this.cluster === undefined || this.standing !== 'member') return;
     this.listsReadAt = performance.now();
     const view = currentView();
     this.jobs.refresh();
@@ -140,7 +149,7 @@ class Page {
   private async readHistory(): Promise<void> {
     const { hasGap } = this.log;
     const history = await this.api.history().catch(() => undefined);
-    if (history === undefined) return;
+    if (history === undefined || this.standing !== 'member') return;
     if (hasGap) this.log.fillGap(history.events);
     const replaced = this.cluster?.nodes.filter((node) => node.replaced).map(({ name }) => name) ?? [];
     drawTimeline(history, Date.now() + this.skewMs, replaced);
@@ -164,6 +173,8 @@ class Page {
   private async failed(error: unknown): Promise<void> {
     if (error instanceof CallError && error.status === 401) return this.signIn(error);
     this.lostAt ??= Date.now();
+    this.takeStanding('gone');
+    drawStanding('gone', this.cluster);
     const node = this.cluster?.self ?? 'the node';
     drawConnection(
       `${node} does not answer since ${clock(this.lostAt)}: ${String(error)}. Trying again…`,
@@ -182,11 +193,13 @@ class Page {
     if (cluster.self === this.cluster.self)
       this.log.note(`${cluster.self} ${how}; it was silent since ${clock(this.lostAt)}`);
     this.lostAt = undefined;
-    this.store.forgetList();
+    this.store.readAgain();
   }
 
   private told(event: StreamedEvent): void {
-    this.log.add(event);
+    // What a starting node notices is no news of the cluster. The history has the true events of that time.
+    if (event['joining'] !== true || isOfEntry(event)) this.log.add(event);
+    else this.log.noteGap();
     if (isOfEntry(event)) return this.store.changed(event);
     if (event.type === 'managementAction' || event.type.startsWith('cron')) return;
     // The stream may come from another node than the view.
@@ -202,7 +215,7 @@ class Page {
 
   private readAgain(): void {
     this.log.noteGap();
-    this.store.forgetList();
+    this.store.readAgain();
     this.listsReadAt = -Infinity;
     this.askNow();
   }
@@ -212,7 +225,8 @@ class Page {
     if (cluster === undefined) return;
     const now = Date.now() + this.skewMs;
     const view = currentView();
-    drawOverview(cluster, now, this.jobs.findings);
+    drawOverview(cluster, now, this.standing === 'member' ? this.jobs.findings : []);
+    drawStanding(this.standing, cluster);
     if (view === 'overview') this.load.drawMenus(cluster.nodes);
     if (view === 'runs') this.pastRuns.drawFilters(this.jobs.methods);
     if (view === 'store') this.store.followRoute(cluster.store.ready);

@@ -1,7 +1,7 @@
 /** All nodes with their own views, and commands for the selected one. */
 import type { ClusterResponse, NodeResponse, NodeDetailResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
-import { isAnswering } from './diagnosis.js';
+import { costsQuorum, isAnswering } from './diagnosis.js';
 import { ask } from './dialog.js';
 import { arrange, button, element, part, setText, show } from './dom.js';
 import { bytes, counted, duration } from './format.js';
@@ -35,6 +35,7 @@ const GLANCE = 12;
 
 export class NodeList {
   chosen: string | undefined;
+  private costsQuorum = false;
   /** Traffic of the selected node's links at the last request, in bytes. */
   private links = new Map<string, number>();
   /** Traffic since the previous request, relative to the busiest link. */
@@ -199,6 +200,7 @@ export class NodeList {
       view === null ? 'unknown' : view.store.ready ? counted(view.store.size, 'key') : 'not ready',
     );
     setText(part('detail-started'), `${duration(now - node.startedAt)} ago`);
+    this.costsQuorum = costsQuorum(node, cluster);
     const isOut = node.self && !cluster.member;
     setText(part('join'), isOut ? 'Join again' : 'Look for others');
     show(part('leave'), node.up && !isOut);
@@ -222,7 +224,13 @@ export class NodeList {
       halt: [`The application of ${name} is closed. It can only be started again on its host.`],
     };
     const title = mode === 'leave' ? `Let ${name} leave?` : `Halt ${name}?`;
-    if (!(await ask({ title, text: what[mode], confirm: mode === 'leave' ? 'Leave' : 'Halt' }))) return;
+    const wayBack =
+      mode === 'leave'
+        ? `To undo it, open the page of ${name} itself, and press Join again.`
+        : `To undo it, start ${name} again.`;
+    const warning = `The cluster then has no quorum: no node leads, jobs wait, and writes and locks fail. ${wayBack}`;
+    const text = [...(this.costsQuorum ? [warning] : []), ...what[mode]];
+    if (!(await ask({ title, text, confirm: mode === 'leave' ? 'Leave' : 'Halt' }))) return;
     if (await attempt(`${name} was asked to ${mode}`, () => this.api.end(name, mode))) this.changed();
   }
 }

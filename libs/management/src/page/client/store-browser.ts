@@ -60,8 +60,14 @@ export class StoreBrowser {
     this.markOpenKey();
   }
 
-  forgetList(): void {
+  private forgetList(): void {
     this.prefix = undefined;
+  }
+
+  /** Events were missed. */
+  readAgain(): void {
+    this.forgetList();
+    void this.editor.refresh();
   }
 
   async load(): Promise<void> {

@@ -32,6 +32,11 @@ export function timelineOf(
   };
 }
 
+/** A leader that is elected again is no change. */
+export function countChanges(leaders: readonly Span[]): number {
+  return leaders.slice(1).filter(({ what }, index) => what !== leaders[index]?.what).length;
+}
+
 type Events = HistoryResponse['events'];
 
 /** Each event ends the span of its previous value and starts the next one. */

@@ -2,7 +2,7 @@
 import type { HistoryResponse } from '@nest-cluster/management/internal';
 import { element, part, setText, show } from './dom.js';
 import { clock, counted, duration } from './format.js';
-import { timelineOf, type Span } from './timeline-spans.js';
+import { countChanges, timelineOf, type Span } from './timeline-spans.js';
 
 /** Maximum number of rows for missing nodes. */
 const MISSING_MAX = 6;
@@ -25,7 +25,7 @@ export function drawTimeline(history: HistoryResponse, now: number, replaced: re
   );
   show(part('timeline'), states.length > 0);
   setText(part('timeline-from'), clock(history.since));
-  const changes = counted(Math.max(0, leaders.length - 1), 'change');
+  const changes = counted(countChanges(leaders), 'change');
   const failures = counted(missing.length, 'failed node');
   setText(part('timeline-text'), `In the last ${duration(length)}: ${changes} of the leader, ${failures}.`);
 }

@@ -78,6 +78,8 @@ export interface CronStatus {
   readonly nodes: readonly string[];
   /** The current run; null if there is none. Its `owner` is null while it waits for another attempt. */
   readonly running: CronRun | null;
+  /** When `run()` has asked for a run that no node has taken yet. Missing without one. */
+  readonly requestedAt?: number;
   /** Since when a tick has been due without a start; null if none is. */
   readonly waitingSince: number | null;
   /** How the last tick has ended; null before the first one. */
@@ -337,6 +339,7 @@ export class JobStatus {
       isDisabled,
       nodes,
       running: run && { ...run },
+      ...(typeof record?.askedAt === 'number' && { requestedAt: record.askedAt }),
       waitingSince,
       last: last && { ...last },
       history: record ? historyOf(record).map((past) => ({ ...past })) : [],

@@ -21,7 +21,7 @@ import {
   LARGE_DATA_BYTES_MAX,
   methodKeyOf,
 } from './keys-and-encoding.js';
-import { restoreRecord } from './restored-record.js';
+import { isInUse, restoreRecord } from './restored-record.js';
 
 @Injectable()
 export class JobBackup implements RecordBackup {
@@ -74,7 +74,7 @@ export class JobBackup implements RecordBackup {
       if (record === undefined || key === NOTICE_KEY) return 'kept';
       encoded(record);
       checkRoom(key, record);
-      return current ? 'replaced' : 'added';
+      return existing === 'replace' && current && isInUse(current) ? 'replaced' : 'added';
     };
   }
 

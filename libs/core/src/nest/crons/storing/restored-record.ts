@@ -16,10 +16,7 @@ export function restoreRecord(
   if (current === undefined) return saved;
   const { run, last, askedAt, isPaused, definition, isCancelled } = current;
   const token = Math.max(current.token ?? 0, saved.token ?? 0);
-  const hasBegun = (run ?? last ?? askedAt) !== null;
-  // Each job gets an empty record as soon as the application starts.
-  const exists = !isCancelled && (hasBegun || isPaused || definition !== undefined);
-  if (exists && existing === 'keep') {
+  if (isInUse(current) && existing === 'keep') {
     // A frequent job runs before anyone can import its pause.
     const kept = addPendingTicks(
       saved.isPaused && !isPaused ? { ...current, isPaused: true } : current,
@@ -27,6 +24,7 @@ export function restoreRecord(
     );
     return kept === current ? undefined : kept;
   }
+  const hasBegun = (run ?? last ?? askedAt) !== null;
   const isOtherSchedule =
     definition !== undefined && (current.plan !== saved.plan || definition.at !== saved.definition?.at);
   if (isCancelled || isOtherSchedule)
@@ -70,4 +68,9 @@ function addPendingTicks(record: CronRecord, saved: CronRecord): CronRecord {
     return { ...joined, upTo, nextAt };
   const instants = saved.isPaused ? undefined : readFormerInstants(saved);
   return instants ? dropTicks(joined, ticksBetween(instants, upTo, Math.min(createdAt, disabledAt))) : joined;
+}
+
+/** False for a cancelled record, and for the empty one that each job gets as soon as the application starts. */
+export function isInUse({ run, last, askedAt, isPaused, definition, isCancelled }: CronRecord): boolean {
+  return !isCancelled && ((run ?? last ?? askedAt) !== null || isPaused || definition !== undefined);
 }

@@ -50,6 +50,8 @@ export interface StoreImportResult {
     readonly replaced: number;
     /** The keys of the first 100 writes. */
     readonly keys: readonly string[];
+    /** The keys of the first 100 items that would be replaced. */
+    readonly replacedKeys: readonly string[];
   };
 }
 

@@ -8,18 +8,23 @@ import { isRecord } from '../../../ports/unknown-value.js';
 /** Half a million of these fit into one value, and would take 100 MB. An import only encodes what it reads, so they are shared. */
 const EMPTY = { bytes: Buffer.alloc(0), Map: new Map(), Set: new Set() };
 
-export function toJson(value: unknown): unknown {
+/** `integers`: a large integer is converted faster to hexadecimal digits, but people read and write decimal ones. */
+export function toJson(value: unknown, integers: 'hexadecimal' | 'decimal' = 'hexadecimal'): unknown {
   if (value === undefined) return { $: 'undefined' };
-  if (typeof value === 'bigint') return { $: 'bigint', v: value.toString(16) };
+  if (typeof value === 'bigint')
+    return integers === 'decimal'
+      ? { $: 'integer', v: String(value) }
+      : { $: 'bigint', v: value.toString(16) };
   if (Object.is(value, -0)) return { $: 'number', v: '-0' };
   if (typeof value === 'number' && !Number.isFinite(value)) return { $: 'number', v: String(value) };
-  if (Array.isArray(value)) return value.map(toJson);
   if (typeof value !== 'object' || value === null) return value;
+  const convert = (part: unknown): unknown => toJson(part, integers);
+  if (Array.isArray(value)) return value.map(convert);
   if (types.isDate(value)) return { $: 'Date', v: value.toJSON() };
   if (types.isUint8Array(value)) return { $: 'bytes', v: Buffer.from(value).toString('base64') };
-  if (types.isSet(value)) return { $: 'Set', v: [...value].map(toJson) };
-  if (types.isMap(value)) return { $: 'Map', v: [...value].map(toJson) };
-  const fields = Object.fromEntries(Object.entries(value).map(([name, field]) => [name, toJson(field)]));
+  if (types.isSet(value)) return { $: 'Set', v: [...value].map(convert) };
+  if (types.isMap(value)) return { $: 'Map', v: [...value].map(convert) };
+  const fields = Object.fromEntries(Object.entries(value).map(([name, field]) => [name, convert(field)]));
   return '$' in value ? { $: 'object', v: fields } : fields;
 }
 
@@ -36,15 +41,22 @@ export function fromJson(json: unknown): unknown {
     if (type === 'Date') return new Date(content);
     if (type === 'number') return Number(content);
     if (type === 'bytes') return decodeBytes(content);
+    if (type === 'integer') return BigInt(content);
     if (type === 'bigint')
       return content.startsWith('-') ? -BigInt(`0x${content.slice(1)}`) : BigInt(`0x${content}`);
   } else if (Array.isArray(content)) {
     if (content.length === 0 && (type === 'Set' || type === 'Map')) return EMPTY[type];
     const items = convertItems(content);
-    if (type === 'Set') return new Set(items);
-    if (type === 'Map' && items.every(isPair)) return new Map(items);
+    if (type === 'Set') return new Set(items.map(unshared));
+    if (type === 'Map' && items.every(isPair))
+      return new Map(items.map(([key, item]) => [unshared(key), item]));
   }
   throw new Error('a value has an unknown type');
+}
+
+/** A set or a map would take two shared values for one. */
+function unshared(key: unknown): unknown {
+  return key === EMPTY.bytes || key === EMPTY.Map || key === EMPTY.Set ? structuredClone(key) : key;
 }
 
 function decodeBytes(base64: string): Buffer {

@@ -61,6 +61,7 @@ export interface RecordBackup {
 interface Plan extends Record<Forecast | 'total' | 'skipped', number> {
   readonly digests: string[];
   readonly keys: string[];
+  readonly replacedKeys: string[];
   readonly room: Room;
   readonly pauses: Map<string, Item>;
   /** The export or the import has a prefix. */
@@ -145,7 +146,13 @@ export class StoreBackup {
     const scope = { ...request, file: digests.at(-1) ?? '' };
     const result = { total, written: 0, kept: 0, expired: 0, ...(skipped > 0 && { skipped }) };
     if (request.dryRun)
-      return { ...result, written: added + replaced, kept, expired, dryRun: { replaced, keys } };
+      return {
+        ...result,
+        written: added + replaced,
+        kept,
+        expired,
+        dryRun: { replaced, keys, replacedKeys: plan.replacedKeys },
+      };
     try {
       options.onProgress?.({ ...result });
       request.signal?.throwIfAborted();
@@ -238,6 +245,7 @@ export class StoreBackup {
     const plan: Plan = {
       digests: [],
       keys: [],
+      replacedKeys: [],
       room,
       pauses: new Map(),
       isPartial: request.prefix !== '',
@@ -266,6 +274,8 @@ export class StoreBackup {
           if (hasRoom && this.jobs.isUrgentPause(item)) plan.pauses.set(item.key, item);
           if ((forecast === 'added' || forecast === 'replaced') && plan.keys.length < LISTED_KEYS)
             plan.keys.push(item.key);
+          if (forecast === 'replaced' && plan.replacedKeys.length < LISTED_KEYS)
+            plan.replacedKeys.push(item.key);
         } catch (error) {
           throw explained(JSON.stringify(item.key.slice(0, 200)), error);
         }
