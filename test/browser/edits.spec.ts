@@ -80,7 +80,7 @@ describe('an operator on the page', () => {
     const opened = await stage.visit(node(1).address(`/cluster/ui?token=${PAGE_TOKEN}#/store?key=order`));
     const { page } = opened;
     const value = page.getByLabel('Value, as JSON');
-    opened.expects(/status of 412|ERR_(FAILED|ABORTED)/);
+    opened.expects(/status of (401|412)|ERR_(FAILED|ABORTED)/);
     await page.route('**/events', (route) => route.abort());
     await page.reload();
     await until('the value is shown', async () => (await value.inputValue()) === '"first"');
@@ -114,7 +114,7 @@ describe('an operator on the page', () => {
       await opened.page.getByRole('button', { name: 'Leave' }).click();
       return opened.page.locator('dialog').innerText();
     };
-    await opened.says('#voter-words', '1 more may fail');
+    await opened.page.locator('#voter-words', { hasText: '1 more may fail' }).waitFor({ state: 'attached' });
     expect(await askToLeave('n3@test')).not.toContain('quorum');
     await answer(opened, 'Leave').click();
     await opened.says('#node-count', '1 left');

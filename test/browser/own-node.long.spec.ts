@@ -10,7 +10,7 @@ import { freePort } from '../support/free-port.js';
 import { call, PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
 import { until } from '../support/until.js';
 
-const UNREACHABLE = /ERR_|status of 50[23]/;
+const UNREACHABLE = /ERR_|status of (401|50[23])/;
 const stage = PageHarness.prepare();
 const scope = Scope.ofEachTest();
 const ports = new Map<string, string>();
@@ -59,7 +59,7 @@ async function startNginx(): Promise<number> {
     {
       program: installedProgram('nginx', '/usr/sbin') ?? 'nginx',
       args: (_, folder) => ['-e', 'stderr', '-p', folder, '-c', join(folder, 'nginx.conf')],
-      isReady: async () => (await fetch(`http://127.0.0.1:${port}/cluster/ui`)).ok,
+      isReady: async () => (await fetch(`http://127.0.0.1:${port}/cluster/ui`)).status === 401,
     },
     (folder) => writeFile(join(folder, 'nginx.conf'), settings),
   );

@@ -19,7 +19,7 @@ async function call(method: string, key: string, query = '', body?: string) {
       method,
       `/cluster/keys/${key}?typed=true${query}`,
       {
-        ...(body !== undefined && { body, headers: { 'content-type': 'application/json' } }),
+        ...(body !== undefined && { raw: body, headers: { 'content-type': 'application/json' } }),
       },
     ),
   );

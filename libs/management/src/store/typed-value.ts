@@ -28,7 +28,8 @@ export function readTypedValue(json: unknown): unknown {
 
 function convert(json: unknown): unknown {
   try {
-    return fromJson(structuredClone(json));
+    // The conversion changes its input. In Jest, the arrays of `structuredClone()` have another prototype, and would count as changed.
+    return fromJson(JSON.parse(JSON.stringify(json)));
   } catch (error) {
     throw badRequest(
       `the value cannot be read: ${messageOf(error)}. The field "$" names a type: Date, integer, bytes, Set or Map. ` +
