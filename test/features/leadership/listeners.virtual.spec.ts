@@ -236,6 +236,24 @@ it('L11: a listener gets the end of a node that its leader never knew, however l
   ]);
 });
 
+it('L11: a listener gets a change that a leader in maintenance mode has seen too', async () => {
+  const env = jest.replaceProperty(process, 'env', { ...process.env, CLUSTER_HOLD_WORK: 'true' });
+  const cluster = await stage.start([Orders], { backend: 'engine', nodes: 2 });
+  await cluster.advance(30_000);
+  env.restore();
+  const [worker, holder] = cluster.nodes as [TestNode, TestNode];
+  await stage.replace(worker);
+  worker.leadership.standBack(true);
+  await cluster.eventually('the other node leads', () => worker.leadership.leader?.name === holder.name);
+  await cluster.advance(15_000);
+  await write(worker, 0, 1);
+  await cluster.advance(5_000);
+  expect(seen).toEqual([]);
+  worker.leadership.standBack(false);
+  await cluster.advance(90_000);
+  expect(seen).toEqual(['order:0=1']);
+});
+
 it('L11: a listener of the view of a node gets only what holds when that node begins to lead', async () => {
   @Injectable()
   class Watch {

@@ -1,6 +1,15 @@
 import { Injectable, type Type } from '@nestjs/common';
 import { Cron, Interval, SchedulerRegistry, Timeout, type CronOptions } from '@nestjs/schedule';
-import { ClusterCron, ClusterCrons, LeaderOnly, OnCronFailed, OnCronInterrupted } from '@nest-cluster/core';
+import {
+  ClusterCron,
+  ClusterCrons,
+  ClusterModule,
+  LeaderOnly,
+  OnCronFailed,
+  OnCronInterrupted,
+  type ClusterOptions,
+} from '@nest-cluster/core';
+import type { Runtime } from '@nest-cluster/core/internal';
 import type { TestNode } from '@nest-cluster/testing';
 import { CronTime } from 'cron';
 import { until } from '../../support/until.js';
@@ -403,4 +412,24 @@ describe.each(BACKENDS)('L13: on the %s, the lead', (backend) => {
     await cluster.advance(120_000);
     expect(leadership.token).toBe(token);
   });
+});
+
+it('L13: a leader whose clock has stepped back runs its ticks if no other node has the method', async () => {
+  let errorMs = 0;
+  const forRoot = ClusterModule.forRoot.bind(ClusterModule);
+  jest.spyOn(ClusterModule, 'forRoot').mockImplementation((options) => {
+    const { name, runtime } = options as unknown as ClusterOptions & { runtime: Runtime };
+    const wall = (): number => runtime.wall() + (name === 'a' ? errorMs : 0);
+    const clocks = () => ({ mono: runtime.mono(), wall: wall() });
+    return forRoot({ ...(options as ClusterOptions), runtime: { ...runtime, wall, clocks } });
+  });
+  const cluster = await stage.start((name) => (name === 'a' ? [defineCron()] : []), {
+    nodes: ['a', 'b', 'c'],
+    now: before(65_500),
+  });
+  jest.restoreAllMocks();
+  await cluster.advance(NIGHT - cluster.now - 2_000);
+  errorMs = -5_000;
+  await advanceTo(60);
+  expect(runs).toHaveLength(1);
 });

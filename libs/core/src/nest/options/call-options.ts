@@ -56,12 +56,6 @@ export function choiceOption<const Choice extends string>(
   return choice;
 }
 
-/** Logs once what `invalidOption` would say, for a value that released programs may pass. */
-export function noteInvalid(name: string, value: unknown, rule: string): void {
-  if (isNew(`${name} ${rule}`))
-    logger.warn(`check the settings: ${invalidOption(name, value, rule).message}`);
-}
-
 /** Configuration gives null or an empty text for a missing value. */
 export function isUnset(value: unknown): boolean {
   return value === undefined || value === null || value === '';

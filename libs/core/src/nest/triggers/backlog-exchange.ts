@@ -64,6 +64,7 @@ export class BacklogExchange {
   constructor(
     name: string,
     private readonly backlog: Backlog<Entry>,
+    private readonly election: { readonly holdsWork: boolean },
     private readonly parts: ExchangeParts,
     private readonly adopt: (change: Change<ClusterEvent>, seenAt: number) => boolean,
   ) {
@@ -200,7 +201,8 @@ export class BacklogExchange {
     if (this.backlog.has(subject)) return 'kept';
     if (watchStart === undefined || subjects.readVersion(subject) !== current) return 'unsure';
     const wasWatching = seenAt > watchStart + LAG_MS && !subjects.isUnseenEnd(subject, version);
-    if (wasWatching || this.backlog.hasFollowed(subject)) return 'finished';
+    // A node that holds its work drops the changes that it sees, so it has finished none.
+    if (!this.election.holdsWork && (wasWatching || this.backlog.hasFollowed(subject))) return 'finished';
     const built = subjects.unpack(event);
     return built && this.adopt({ subject, version, event: built }, seenAt) ? 'kept' : 'finished';
   }

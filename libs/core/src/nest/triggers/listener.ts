@@ -49,7 +49,7 @@ export class Listener {
     private readonly parts: ExchangeParts,
   ) {
     this.turn = new LoopBudget(parts.runtime);
-    this.exchange = new BacklogExchange(name, this.backlog, parts, (change, seenAt) =>
+    this.exchange = new BacklogExchange(name, this.backlog, election, parts, (change, seenAt) =>
       this.add(change, seenAt),
     );
   }

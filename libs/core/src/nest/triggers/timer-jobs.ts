@@ -1,7 +1,7 @@
 /** Runs a leader-only `@Cron()` or a long `@Interval()` as a recorded job, so that each tick starts once (L15). */
 import { Inject, Injectable } from '@nestjs/common';
 import { hasPlan, type JobOffer, type Timing } from '@nest-cluster/protocol';
-import type { Runtime } from '../../ports/runtime.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { endOf } from '../application-call.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { jobSettingsOf } from '../crons/declaring/job-options.js';
@@ -22,6 +22,8 @@ import { HoldRecord } from './hold-record.js';
 
 /** A tick that fell into a restart of all nodes still runs if it is no older than this, in milliseconds. */
 const GAP_MS = 300_000;
+/** Ticks that wait for a leader with the right clock are looked at again after this time, in milliseconds. */
+const HELD_MS = 1_000;
 
 export interface Timer {
   readonly name: string;
@@ -90,10 +92,17 @@ export class TimerJobs {
       election,
     };
     let restedUntil = timer.isLate ? past.runningSince : 0;
+    let replanning: Cancel | undefined;
+    // A job without a plan sets no timer, and nothing else tells it that the wait for a better clock has ended.
+    const replanLater = (): Cancel =>
+      (replanning ??= this.runtime.background(HELD_MS, () => {
+        replanning = undefined;
+        this.jobs.all.get(key)?.replanRecords();
+      }));
     const state: TimerState = {
       describe: () => ({ runningSince: past.runningSince, doneUntil: past.doneUntil }),
       adjustPlan: (plan, record) => {
-        if (this.candidate.holdsTicks(election)) return undefined;
+        if (this.candidate.holdsTicks(election)) return void replanLater();
         // An interval keeps the phase of its record.
         const anchor = (record && hasPlan(record, timing) ? record.nextAt : plan.since) ?? this.clock.now();
         Object.assign(timing, readTiming(timing.expression, timing.timeZone, anchor));
