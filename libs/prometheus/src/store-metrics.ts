@@ -27,7 +27,7 @@ export function storeMetrics(meters: Meters, { store, tally, readings }: StoreSo
   meters.gauge({
     name: 'cluster_store_size',
     help: 'Keys in the store.',
-    read: () => store.size,
+    read: () => (store.ready ? store.size : 0),
   });
   meters.gauge({
     name: 'cluster_store_bytes',

@@ -13,6 +13,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { runtimeOf } from '../ports/runtime.js';
 import type { ClusterModuleOptions, ClusterOptions, StrategySource } from './options/cluster-options.js';
 import { ApplicationParts } from './lifecycle/application-parts.js';
+import { Milestones } from './lifecycle/milestones.js';
 import { ShortProcess } from './lifecycle/short-process.js';
 import { ClusterRuntime } from './lifecycle/cluster-runtime.js';
 import { HookOrder } from './lifecycle/hook-order.js';
@@ -33,6 +34,7 @@ import { logNotes } from './options/option-reader.js';
 import { JobStatus } from './crons/reporting/job-status.js';
 import { RunSearch } from './crons/history/run-search.js';
 import { NestTimers } from './triggers/nest-timers.js';
+import { HandlerExplorer } from './events/handler.explorer.js';
 import { LocalNode } from './node/local-node.js';
 import { ClusterDrainModule } from './lifecycle/drain.module.js';
 import { ClusterStartModule } from './lifecycle/start.module.js';
@@ -178,6 +180,7 @@ function clusterModule(
       { provide: RUNTIME, inject: [RESOLVED_OPTIONS], useFactory: runtimeOf },
       ...FEATURES.flatMap(({ providers }) => providers),
       ApplicationParts,
+      Milestones,
       ShortProcess,
       ClusterRuntime,
       HookOrder,
@@ -190,6 +193,7 @@ function clusterModule(
       JobStatus,
       RunSearch,
       ClusterRuntime,
+      HandlerExplorer,
       HookOrder,
       NestTimers,
       LocalNode,

@@ -40,7 +40,7 @@ export class OwnView {
       size: cluster.size,
       leader: this.leader(),
       sees: linked.map(({ name }) => name),
-      store: { ready: store.ready, size: store.size },
+      store: { ready: store.ready, size: store.ready ? store.size : 0 },
       warnings: cluster.warnings,
       process: this.meter.read(),
       applicationVersion: this.applicationVersion,

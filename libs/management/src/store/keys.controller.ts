@@ -83,7 +83,7 @@ export class KeysController {
     if (oneOf(request, 'all', ['true']) === undefined)
       throw badRequest('this call deletes every key; say so with ?all=true');
     const ack = oneOf(request, 'ack', ACKS) ?? 'quorum';
-    const deleted = this.store.size;
+    const deleted = this.store.ready ? this.store.size : 0;
     await this.audit.recordAction(
       request,
       { action: 'store.clear', target: '*', details: { keys: deleted } },

@@ -1,8 +1,15 @@
 /** Connects the bus with the decorated methods of the application, and with the life of its node. */
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority } from '@nest-cluster/protocol';
-import { EphemeralEntries, LEAVING_TOPIC, isHousekeeping, STARTING_TOPIC } from '../../planes/index.js';
-import { HandlerExplorer } from '../events/handler.explorer.js';
+import {
+  EphemeralEntries,
+  LEAVING_TOPIC,
+  isHousekeeping,
+  RequestRefusal,
+  STARTING_TOPIC,
+  type TopicHandler,
+} from '../../planes/index.js';
+import { HandlerExplorer, type HandlerEnds } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { LocalNode } from '../node/local-node.js';
@@ -28,9 +35,10 @@ export class BusLifecycle {
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(LocalNode) node: LocalNode,
   ) {
-    explorer.register('message', (subscription, label, handle) =>
-      bus.handlers.add(topicHandler(subscription, leadership, label, bus.gate.guard(handle), bus.events)),
-    );
+    explorer.register('message', (subscription, label, handle) => {
+      const handler = topicHandler(subscription, leadership, label, bus.gate.guard(handle), bus.events);
+      return addUntilServersClose(bus, handler);
+    });
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
     explorer.register('forward', (subscription, label, _handle, target) =>
       forward(bus, electionOf(target.method, leadership) ?? leadership, filters, subscription, label, target),
@@ -83,4 +91,14 @@ export class BusLifecycle {
       closed: () => RUNNING_BUSES.set(bus, false),
     });
   }
+}
+
+/** Another node can answer a request, but only this one can keep its own memory current (N2). */
+function addUntilServersClose(bus: ClusterBus, handler: TopicHandler): HandlerEnds {
+  let takesRequests = true;
+  const handle: TopicHandler['handle'] = (received) => {
+    if (takesRequests || received.request === undefined) return handler.handle(received);
+    throw new RequestRefusal('CLUSTER_NO_HANDLER', 'its module was destroyed; it did not run');
+  };
+  return { withServers: bus.handlers.add({ ...handler, handle }), withModule: () => (takesRequests = false) };
 }

@@ -35,6 +35,7 @@ import { FailingCalls } from '../warnings/failing-calls.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { LeaderWait } from './leader-wait.js';
 import { messageSubscription, type MessageHandlerOptions } from './message.decorators.js';
+import { PeerWait } from './peer-wait.js';
 import { requestByKey } from './request-key.js';
 import { requestLeader, type LeaderAsk } from './request-leader.js';
 import { RunningBuses } from './running-buses.js';
@@ -84,6 +85,7 @@ export class ClusterBus<Topics extends object = object> {
 
   private readonly inGroups: Groups;
   private readonly leaderWait: LeaderWait;
+  private readonly peerWait: PeerWait;
   @Inject(ClusterWarnings) private readonly warnings!: ClusterWarnings;
   private leaderRequests: FailingCalls | undefined;
   private nodeRequests: FailingCalls | undefined;
@@ -109,6 +111,7 @@ export class ClusterBus<Topics extends object = object> {
     });
     this.writes.setCounter('ephemeral', entries.storeWrites);
     this.inGroups = new Groups(entries, events, runtime);
+    this.peerWait = new PeerWait(node, runtime, () => limits.refused('messages'));
     this.leaderWait = new LeaderWait(
       () => this.mayFindLeader(),
       runtime,
@@ -204,9 +207,9 @@ export class ClusterBus<Topics extends object = object> {
 
   /**
    * Sends a request to every live node, including this one. Resolves when each has answered or is in
-   * `missing`, because it went down, has no handler, failed, or exceeded `timeoutMs`. Never rejects
-   * because of another node. Rejects with `CLUSTER_VALUE_INVALID` or `CLUSTER_VALUE_TOO_LARGE` for a body that
-   * cannot be sent.
+   * `missing`, because it went down, has no handler, failed, or exceeded `timeoutMs`. Rejects with `CLUSTER_VALUE_INVALID`
+   * or `CLUSTER_VALUE_TOO_LARGE` for a body that cannot be sent. A node that has just started waits within `timeoutMs` until it has met
+   * its cluster, and rejects with `CLUSTER_QUORUM_UNAVAILABLE` if it has not.
    */
   ask<Topic extends TopicOf<Topics>>(
     topic: Topic,
@@ -214,7 +217,10 @@ export class ClusterBus<Topics extends object = object> {
   ): Promise<AskResult<AnswerOf<Topics, Topic>>> {
     return this.turn.run(async () => {
       checkTopic(topic);
-      const { timeoutMs, signal } = requestLimits(options);
+      const limits = requestLimits(options);
+      const { timeoutMs, signal } = this.peerWait.isDue(topic)
+        ? await this.peerWait.wait(topic, limits)
+        : limits;
       const bus = this.bus();
       const answers: { node: string; answer: AnswerOf<Topics, Topic> }[] = [];
       const missing: { node: string; error: unknown }[] = [];
@@ -325,6 +331,25 @@ export class ClusterBus<Topics extends object = object> {
     target: RequestTarget,
     topic: string,
     body: unknown,
+    limits: RequestLimits,
+    take?: TakePart,
+  ): Promise<unknown> {
+    if (target === LEADER || !this.peerWait.isDue(topic))
+      return this.routeNow(target, topic, body, limits, take);
+    if (!(target instanceof KeyTarget)) checkNodeName(target);
+    const isKnown = (): boolean => {
+      const data = this.node.running?.data;
+      return !data?.isMember || (typeof target === 'string' && data.bus.node(target) !== undefined);
+    };
+    return this.peerWait
+      .wait(topic, limits, { isKnown, share: target instanceof KeyTarget ? KEY_WAIT_SHARE : 1 })
+      .then((left) => this.routeNow(target, topic, body, left, take));
+  }
+
+  private routeNow(
+    target: RequestTarget,
+    topic: string,
+    body: unknown,
     { timeoutMs, signal }: RequestLimits,
     take?: TakePart,
   ): Promise<unknown> {
@@ -382,6 +407,9 @@ export class ClusterBus<Topics extends object = object> {
 
 /** @internal */
 export const RUNNING_BUSES = new RunningBuses<ClusterBus>();
+
+/** A node that stays alone answers for all keys, as in a partition, so its handler gets the rest of the timeout. */
+const KEY_WAIT_SHARE = 0.5;
 
 const BY_NAME = { by: 'name' } as const;
 

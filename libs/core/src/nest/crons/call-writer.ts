@@ -11,7 +11,7 @@ import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import type { LocalNode } from '../node/local-node.js';
 import type { StoreLimits } from '../options/cluster-options.js';
 
-/** Longest wait of a bootstrap hook for the cluster, the wait that needs no explanation, and the pause between attempts. */
+/** Longest wait of a bootstrap hook for the cluster, the wait that needs no explanation, and the pause after a refusal of a new leader. */
 const FIRST_LEADER_MS = 300_000;
 const USUAL_MS = 2_000;
 const RETRY_MS = 100;
@@ -52,7 +52,7 @@ export class CallWriter {
   ): Promise<Result> {
     const { order, records, isInHooks } = this;
     const repeat = (): Promise<Result> => this.repeatAtStart(key, call, isInHooks);
-    const begin = (): Promise<Result> => records.firstCopy.wait(isKnown)?.then(repeat) ?? repeat();
+    const begin = (): Promise<Result> => records.awaitCopy(isKnown)?.then(repeat) ?? repeat();
     return this.budget.spend(order.runWide(key, (earlier) => order.follow(earlier(), begin), release));
   }
 
@@ -98,7 +98,10 @@ export class CallWriter {
             `the start waits up to five minutes until the cluster can store ${idOf(key)}: ${messageOf(error)}`,
           );
         }
-        await new Promise<void>((resolve) => runtime.after(RETRY_MS, resolve));
+        const { gate } = this.node;
+        const lacking = code === 'CLUSTER_NO_LEADER' ? 'leader' : 'store';
+        if (gate.has(lacking)) await new Promise<void>((resolve) => runtime.after(RETRY_MS, resolve));
+        else await gate.until(lacking, { ms: USUAL_MS });
       }
     }
   }

@@ -50,13 +50,19 @@ interface Handler {
   readonly handle: (event: object) => unknown;
 }
 
-/** Connects a decorated method. Returns a function that ends it. */
+/** A handler that ends in two steps. */
+export interface HandlerEnds {
+  readonly withModule: () => void;
+  readonly withServers: () => void;
+}
+
+/** Connects a decorated method. Returns a function that ends it with its module, or its two ends. */
 type Connect<Kind> = (
   subscription: Kind,
   label: string,
   handle: Handler['handle'],
   target: HandlerTarget,
-) => () => void;
+) => (() => void) | HandlerEnds;
 
 /** A decorated method, with one of its decorators for events. */
 export interface EventHandler extends EventSubscription, HandlerTarget {
@@ -91,7 +97,7 @@ const NEST_HANDLERS = {
   'microservices:handler_type': '@MessagePattern() or @EventPattern()',
 };
 
-const ENDS_WITH_MODULE: ReadonlySet<string> = new Set([
+const ENDS_WITH_SERVERS: ReadonlySet<string> = new Set([
   'storeWritten',
   'storeDeleted',
   'groupJoined',
@@ -112,6 +118,7 @@ export class HandlerExplorer implements HandlerInstances {
   private readonly kinds = new Map<string, Connect<never>>();
   private readonly inspectors: Inspector[] = [];
   private readonly routes: Route[] = [];
+  private readonly lastEnds: (() => void)[] = [];
   hasHandlers = false;
   /** A second name by which a pattern can select the event. */
   findAlias: (event: ClusterEvent) => string | undefined = () => undefined;
@@ -161,6 +168,11 @@ export class HandlerExplorer implements HandlerInstances {
     for (const wrapper of this.wrappers()) {
       if (!isSingleton(wrapper)) watchFactory(wrapper, (instance) => this.takeResult(instance));
     }
+  }
+
+  /** Nest has closed its servers. Until then, requests may read what listeners keep current (N2). */
+  endListeners(): void {
+    for (const end of this.lastEnds.splice(0)) end();
   }
 
   /** Adds an object that is not a provider but exists as long as the application. */
@@ -323,8 +335,13 @@ export class HandlerExplorer implements HandlerInstances {
       ? connect(subscription as never, label, handle, target)
       : this.subscribeTo(subscription as EventSubscription, label, handle, target);
     // Store, bus and leadership outlive the modules that use them (N2). Resources of the handler may be closed by then.
-    if (connect || ENDS_WITH_MODULE.has(subscription.type))
-      owner?.addProvider({ provide: Symbol(label), useValue: { onModuleDestroy: end } });
+    const endWithModule = (onModuleDestroy: () => void): void =>
+      void owner?.addProvider({ provide: Symbol(label), useValue: { onModuleDestroy } });
+    if (typeof end !== 'function') {
+      endWithModule(end.withModule);
+      this.lastEnds.push(end.withServers);
+    } else if (connect) endWithModule(end);
+    else if (owner && ENDS_WITH_SERVERS.has(subscription.type)) this.lastEnds.push(end);
   }
 
   private subscribeTo(

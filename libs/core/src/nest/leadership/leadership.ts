@@ -25,6 +25,7 @@ import { CLEAN_UP_MS, TermReports } from './term-reports.js';
 import type { ListenerCall } from '../events/cluster-events.js';
 import { TextLogger } from '../text-logger.js';
 import { HOLDS_WORK } from './holds-work.js';
+import { StartGate } from '../node/start-gate.js';
 import { holdsWithin } from '../with-timeout.js';
 import { callHeld } from '../application-call.js';
 import { messageOf } from '../../ports/unknown-value.js';
@@ -69,12 +70,15 @@ export abstract class Leadership {
   protected keepsLease = false;
   /** @internal How long a call waits for an election in milliseconds, by whether it is the first one since the start. */
   patienceMs: (isFirst: boolean) => number = () => 0;
+  /** @internal Where calls wait for the election. */
+  gate: StartGate;
   private since: 'start' | 'election' | 'stepDown' = 'start';
   private incarnation: string | undefined;
   private waitingCalls = 0;
 
   constructor(protected readonly runtime: Runtime = NODE_RUNTIME) {
     this.turn = new LoopBudget(runtime);
+    this.gate = new StartGate(runtime);
     this.renewals = new RenewalWatch(runtime);
   }
 
@@ -202,7 +206,9 @@ export abstract class Leadership {
     const ms = this.since === 'stepDown' ? 0 : this.patienceMs(this.since === 'start');
     if (ms === 0) return undefined;
     this.waitingCalls++;
-    return holdsWithin(ms, () => !this.isUndecided, this.runtime).finally(() => this.waitingCalls--);
+    return this.gate
+      .until(() => !this.isUndecided, { ms, outlastsShutdown: true })
+      .finally(() => this.waitingCalls--);
   }
 
   /** @internal The last known leader is this node. Its lease may have ended since. */
@@ -306,6 +312,7 @@ export abstract class Leadership {
   /** @internal Leaves new calls to the next leader, and waits for the running ones. Resolves with the rest of the time. */
   async finishCalls(timeoutMs: number): Promise<number> {
     this.takesCalls = false;
+    this.gate.review();
     if (this.calls === 0) return timeoutMs;
     const deadline = this.runtime.mono() + timeoutMs;
     await holdsWithin(Math.min(timeoutMs / 2, CALLS_MS), () => this.calls === 0, this.runtime);
@@ -371,6 +378,7 @@ export abstract class Leadership {
    */
   async endLeaderWork(timeoutMs: number): Promise<void> {
     this.isEndingWork = true;
+    this.gate.review();
     this.provider?.setEagerness?.(this.eagerness);
     this.stepDown();
     const cancelLimit = limitDeafHandlers(this.unsettled, timeoutMs, this.logger, this.runtime);
@@ -408,6 +416,7 @@ export abstract class Leadership {
     starting?.then(() => provider?.stop()).catch(() => undefined);
     this.loseLeadership('leaving');
     this.provider = undefined;
+    this.gate.review();
   }
 
   private get eagerness(): Eagerness {
@@ -445,6 +454,7 @@ export abstract class Leadership {
     );
     this.term = term;
     this.unsettled.add(term);
+    this.gate.review();
     if (this.isEndingWork) {
       this.giveUp(provider, term, 'this node is shutting down');
       if (provider.setEagerness === undefined) this.endCandidacy(provider);
@@ -456,6 +466,7 @@ export abstract class Leadership {
       (isOverdue) => {
         if (isOverdue) return term.suspend();
         term.resume();
+        this.gate.review();
         this.reports?.review();
       },
     );
@@ -485,6 +496,7 @@ export abstract class Leadership {
     const previous = this.knownLeader;
     if (previous?.incarnation === leader?.incarnation && previous?.token === leader?.token) return;
     this.knownLeader = leader;
+    this.gate.review();
     if (leader !== null) this.since = 'election';
     this.reportLeader(leader, previous);
   }

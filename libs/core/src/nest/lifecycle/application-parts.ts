@@ -46,6 +46,10 @@ export class ApplicationParts {
     this.explorer.explore();
   }
 
+  endListeners(): void {
+    this.explorer.endListeners();
+  }
+
   /** Lets `check` refuse the work that needs a leader: what the application has now, and each such handler of a lazy module. */
   checkLeaderWork(check: (work: string) => void): void {
     if (this.leaderOnly.work !== undefined) check(this.leaderOnly.work);

@@ -9,17 +9,22 @@ import {
   type OnModuleDestroy,
   type OnModuleInit,
   type OnApplicationBootstrap,
+  type OnApplicationShutdown,
 } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
+import { HandlerExplorer } from '../events/handler.explorer.js';
 import { LocalNode } from '../node/local-node.js';
 import { HookOrder } from './hook-order.js';
 
 @Module({})
-export class ClusterDrainModule implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy {
+export class ClusterDrainModule
+  implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy, OnApplicationShutdown
+{
   constructor(
     @Inject(ModulesContainer) modules: ModulesContainer,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(HookOrder) private readonly order: HookOrder,
+    @Inject(HandlerExplorer) private readonly explorer: HandlerExplorer,
   ) {
     for (const module of modules.values()) if (module.metatype === ClusterDrainModule) module.distance = -1;
   }
@@ -37,5 +42,9 @@ export class ClusterDrainModule implements OnModuleInit, OnApplicationBootstrap,
     this.order.noteCall('ClusterDrainModule', 'onModuleDestroy');
     this.node.beginShutdown();
     await this.node.drain();
+  }
+
+  onApplicationShutdown(): void {
+    this.explorer.endListeners();
   }
 }

@@ -11,13 +11,13 @@ import type { RunningNode } from '../node/node-part.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_BUS, OWN_CLUSTER, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
-import { holdsWithin } from '../with-timeout.js';
 
 /** A start is usual for this long, and a shutdown waits as long for it, in milliseconds. */
 const USUAL_MS = 3_000;
 /** Longest time for which early messages are kept, in milliseconds. */
 const EARLY_MS = 30_000;
-const CHECK_MS = 100;
+/** The nodes beyond a quorum are met a moment later, in milliseconds. */
+const LATE_PEERS_MS = 100;
 
 @Injectable()
 export class ShortProcess {
@@ -49,11 +49,7 @@ export class ShortProcess {
     const isUsable = (): boolean => this.hasMetCluster && cluster.hasJoined;
     const describe = (): string => `the cluster ${name}, of which it sees ${cluster.size.current} nodes`;
     const cancel = runtime.after(USUAL_MS, () => this.logger.warn(`this client waits for ${describe()}`));
-    await holdsWithin(
-      typeof wait === 'number' ? wait : Infinity,
-      () => node.shutdown.hasBegun || isUsable(),
-      runtime,
-    );
+    await node.gate.until(isUsable, { ms: typeof wait === 'number' ? wait : undefined });
     cancel();
     node.shutdown.check();
     if (!isUsable())
@@ -72,15 +68,17 @@ export class ShortProcess {
     if (!data.isMember) return;
     const { bus } = data;
     const messages = new EarlyMessages((topic) => !isHousekeeping(topic), this.runtime.wall);
-    const endsAt = this.runtime.mono() + EARLY_MS;
-    const cancel = this.runtime.every(CHECK_MS, () => {
-      if (this.hasMetCluster || this.runtime.mono() >= endsAt) this.endEarlyMessages();
-    });
+    const ending = new AbortController();
     bus.early = messages;
     const end = (): void => {
-      cancel();
+      ending.abort();
       bus.early = undefined;
     };
+    void this.node.gate
+      .until(() => this.hasMetCluster, { ms: EARLY_MS, signal: ending.signal, outlastsShutdown: true })
+      .then(() =>
+        this.runtime.background(LATE_PEERS_MS, () => ending.signal.aborted || this.endEarlyMessages()),
+      );
     this.early = { messages, end };
   }
 
@@ -100,7 +98,10 @@ export class ShortProcess {
 
   private async awaitReceivers(timeoutMs: number): Promise<void> {
     if (this.early?.messages.size)
-      await holdsWithin(Math.min(timeoutMs, USUAL_MS), () => this.hasMetCluster, this.runtime);
+      await this.node.gate.until(() => this.hasMetCluster, {
+        ms: Math.min(timeoutMs, USUAL_MS),
+        outlastsShutdown: true,
+      });
     this.endEarlyMessages();
   }
 

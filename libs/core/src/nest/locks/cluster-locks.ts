@@ -5,7 +5,6 @@ import { isObservable } from 'rxjs';
 import { Inject, Injectable } from '@nestjs/common';
 import { ALL_LOCKS_BAR, barOf, ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { checkKey, Samples, StoreValue, type ListedRegister } from '../../planes/index.js';
-import { orAborted } from '../../ports/abort.js';
 import type { Durations } from '../../ports/durations.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
@@ -76,21 +75,18 @@ export class ClusterLocks {
   private readonly waits = new Samples();
   private lost = 0;
   private readonly lines: PermitLines;
-  /** Resolves when this node has entered its cluster, or its application closes. Undefined from then on. */
-  private starting: Promise<void> | undefined;
   private readonly handovers: LockHandovers;
 
   constructor(
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
-    @Inject(LocalNode) node: LocalNode,
+    @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(StoreAccess) store: StoreAccess,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
     @Inject(OWN_EVENTS) private readonly events?: ClusterEvents,
   ) {
     this.handovers = new LockHandovers(decisions, store);
     this.lines = new PermitLines(decisions);
-    this.followStart(node);
     this.followShutdown(node);
     decisions.registers.listeners.set('lock', ({ change: { key, register }, previous }) => {
       const claim = register === undefined && this.holders.size > 0 ? this.holderOf(key) : undefined;
@@ -261,13 +257,8 @@ export class ClusterLocks {
     const { keys, waitMs, signal } = claim.request;
     const since = this.runtime.mono();
     // Workers of a queue begin in `onModuleInit`, before the node enters its cluster.
-    if (this.starting !== undefined && waitMs > 0) {
-      const started = signal ? orAborted(this.starting, signal) : this.starting;
-      await settlesWithin(
-        waitMs,
-        started.catch(() => undefined),
-        this.runtime,
-      );
+    if (this.node.state === 'new' && waitMs > 0) {
+      await this.node.gate.until('joined', { ms: waitMs, signal });
       signal?.throwIfAborted();
     }
     const { admits } = this;
@@ -329,16 +320,6 @@ export class ClusterLocks {
   private ageOf(key: string): number {
     const now = this.runtime.mono();
     return Math.round(now - (this.decisions.registers.writtenAt(nameOf(key)) ?? now));
-  }
-
-  private followStart(node: LocalNode): void {
-    this.starting = new Promise((resolve) => {
-      const end = (): void => {
-        this.starting = undefined;
-        resolve();
-      };
-      node.register('first locks', { enter: end, closing: end });
-    });
   }
 
   /**

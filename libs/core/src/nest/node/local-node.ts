@@ -14,6 +14,7 @@ import { attempt } from './attempt.js';
 import { NodeIncarnation, type IncarnationState } from './incarnation.js';
 import type { NodePart, Obstacle, RunningNode } from './node-part.js';
 import { Shutdown } from './shutdown.js';
+import { StartGate } from './start-gate.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 
 export type NodeState = 'new' | 'bound' | IncarnationState | 'closed';
@@ -25,8 +26,11 @@ type Life<Running> =
 @Injectable()
 export class LocalNode<Running extends RunningNode = RunningNode> {
   readonly shutdown = new Shutdown();
+  readonly gate: StartGate;
   /** True once all bootstrap hooks of the application have ended. */
   isOpen = false;
+  /** The start of the application has failed, so the node leaves and begins no work (N16). */
+  hasFailed = false;
   private readonly logger = new TextLogger('Cluster');
   private readonly names = new Map<NodePart<Running>, string>();
   private life: Life<Running> = { type: 'new' };
@@ -35,7 +39,11 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
-  ) {}
+  ) {
+    this.gate = new StartGate(runtime);
+    this.gate.define('joined', () => this.life.incarnation !== undefined);
+    this.gate.define('open', () => this.isOpen);
+  }
 
   get state(): NodeState {
     return this.life.incarnation?.state ?? this.life.type;
@@ -81,6 +89,7 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
     if (this.isOpen || this.shutdown.hasBegun) return;
     this.isOpen = true;
     for (const part of this.parts) part.opened?.();
+    this.gate.review();
   }
 
   async leave(): Promise<void> {
@@ -91,6 +100,7 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
     await incarnation.end('leave');
     await plane.leave();
     for (const part of this.parts) part.left?.();
+    this.gate.review();
     this.logger.log('this node left the cluster');
   }
 
@@ -106,6 +116,7 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
   beginShutdown(): void {
     if (this.shutdown.hasBegun) return;
     this.shutdown.begin();
+    this.gate.close();
     for (const part of this.parts) part.closing?.();
   }
 
@@ -119,6 +130,7 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
     await closePorts();
     this.life = { type: 'closed' };
     for (const part of this.parts) part.closed?.();
+    this.gate.review();
   }
 
   /** Joins again under another name if this one is taken (T1). Containers may share a host name, and each has process id 1. */
@@ -181,6 +193,7 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
       this.runtime,
     );
     this.life = { type: 'bound', running, incarnation };
+    this.gate.review();
     await inCleanContext(() => incarnation.start(self));
   }
 }

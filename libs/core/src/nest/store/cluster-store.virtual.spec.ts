@@ -203,7 +203,7 @@ describe('ClusterStore', () => {
     expect(seen).toEqual([['right after', 2], 1, 2]);
   });
 
-  it('ends handlers with their module, and works until the application is closed (N2)', async () => {
+  it('calls handlers until the servers close, and works until the application is closed (N2)', async () => {
     const { app, store, ear } = await alone();
     await store.set('late', 1);
     const received: unknown[] = [];
@@ -212,7 +212,7 @@ describe('ClusterStore', () => {
     app.get(Ear).beforeApplicationShutdown = () => store.set('late', 2);
     await time.finish(app.close());
     expect(received).toEqual(['storeWritten']);
-    expect(ear.received).toEqual(['ready', 'late']);
+    expect(ear.received).toEqual(['ready', 'late', 'late, after its module was destroyed']);
   });
 
   it('reports the number of missed changes to a slow listener', async () => {

@@ -11,11 +11,10 @@ import { ConditionalEntries } from './conditional-entries.js';
 import { keyMatcher } from '../key-pattern.js';
 import { KeySpace } from './key-space.js';
 import { ChosenWrites } from './chosen-writes.js';
-import { StoreAccess } from './store-access.js';
+import { notReady, StoreAccess } from './store-access.js';
 import type { StoreReadOptions } from './store-options.js';
 import { statusOf, type ClusterStoreStatus } from './store-status.js';
 import { StoreSubscriptions, type StoreEvent } from './store-subscriptions.js';
-import { notReady } from './store-wait.js';
 import { KeyIndexes } from './key-indexes.js';
 import { StoreBudget } from './store-budget.js';
 import { flagOption, noteUnknown, readMs } from '../options/call-options.js';
@@ -107,9 +106,10 @@ export abstract class ReadableStore {
     );
   }
 
-  /** Number of keys; 0 before the store is ready. */
+  /** Number of keys. Throws `CLUSTER_STORE_NOT_READY` before the store is ready. */
   get size(): number {
-    return this.ready ? this.keySpace.size : 0;
+    this.access.readable();
+    return this.keySpace.size;
   }
 
   /** Keys that match the pattern, unordered. `*` matches any characters. */

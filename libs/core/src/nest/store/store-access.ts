@@ -1,8 +1,8 @@
 /** The store of this node between start and end of the application, and the calls that wait until it is ready. */
 import { ClusterError } from '@nest-cluster/protocol';
 import type { StoreProvider } from '../../ports/store-provider.js';
-import type { Runtime } from '../../ports/runtime.js';
-import { notReady, StoreWait } from './store-wait.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
+import { TextLogger } from '../text-logger.js';
 import { Inject, Injectable } from '@nestjs/common';
 import { Subject } from 'rxjs';
 import type { ResolvedOptions } from '../options/resolve-options.js';
@@ -10,6 +10,9 @@ import { StoreClock } from '../coordination/store-clock.js';
 import { LocalNode } from '../node/local-node.js';
 import { RESOLVED_OPTIONS, RUNTIME, STORE_DISK } from '../tokens.js';
 import type { StoreDisk } from './store-disk.js';
+
+/** Delay of the warning about a wait that blocks the start and so can never end, in milliseconds. */
+const SUSPICIOUS_MS = 5_000;
 
 @Injectable()
 export class StoreAccess {
@@ -21,26 +24,26 @@ export class StoreAccess {
   isReplaying = false;
   /** A write from before the copy would look like an old entry, and no leader-only listener would get it (L11). */
   isFollowed = false;
-  private readonly wait: StoreWait;
+  private alarm: Cancel | undefined;
   /** Number of deferred calls, and the turn of the last one. */
   private deferred = 0;
   private lastTurn: Promise<unknown> = Promise.resolve();
 
   constructor(
     @Inject(LocalNode) private readonly node: LocalNode,
-    @Inject(RUNTIME) runtime: Runtime,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(StoreClock) private readonly clock: StoreClock,
     @Inject(STORE_DISK) readonly disk: StoreDisk,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
-    this.wait = new StoreWait(runtime);
+    node.gate.define('store', () => this.isReady && !this.isReplaying);
     node.register('waits for the store', {
       bound: ({ store }) => {
         this.provider = store;
-        this.wait.started();
+        this.alarm?.();
       },
       // Reads keep working (N6).
-      closing: () => this.wait.end(),
+      closing: () => this.alarm?.(),
       closed: () => (this.provider = undefined),
     });
   }
@@ -71,8 +74,14 @@ export class StoreAccess {
   }
 
   async whenReady(timeoutMs: number | undefined): Promise<void> {
-    if (this.isReady && !this.isReplaying) return;
-    await this.wait.wait(timeoutMs, () => notReady(`after ${timeoutMs} ms`, this.provider?.copyFailure));
+    const { gate, shutdown, state } = this.node;
+    if (gate.has('store')) return;
+    if (state === 'new' && !shutdown.hasBegun)
+      this.alarm ??= this.runtime.background(SUSPICIOUS_MS, warnOfHang);
+    if (await gate.until('store', { ms: timeoutMs })) return;
+    throw shutdown.hasBegun
+      ? new ClusterError('CLUSTER_STOPPED', 'the application was closed before this node had the store')
+      : notReady(`after ${timeoutMs} ms`, this.provider?.copyFailure);
   }
 
   /** True while this node joins, and until the calls that waited for that have been made. */
@@ -117,6 +126,21 @@ export class StoreAccess {
 
   /** Settles all calls that wait for the store. */
   noticeReady(): void {
-    if (this.isReady) this.wait.ready();
+    this.node.gate.review();
   }
+}
+
+/** The error for calls that need the store before this node has it. */
+export function notReady(detail = 'yet', failure?: string): ClusterError {
+  return new ClusterError(
+    'CLUSTER_STORE_NOT_READY',
+    `this node has not copied the store ${detail}; ${failure ?? 'wait for ClusterStore.whenReady(), or read with { wait: true }'}`,
+  );
+}
+
+function warnOfHang(): void {
+  new TextLogger('ClusterStore').warn(
+    'a call waits for the store, but the application has not started. The node joins its cluster after onModuleInit, so ' +
+      'the start hangs if onModuleInit awaits the store. Wait for it in onApplicationBootstrap or later.',
+  );
 }

@@ -164,17 +164,17 @@ export class StoreReporter implements StoreProviderListener {
     void store.keySpace.review();
     if (readiness !== 'stopped') {
       const isComplete = readiness === 'complete';
-      if (isComplete) this.logger.log(`the store is ready: ${count(store.size, 'key')}`);
+      if (isComplete) this.logger.log(`the store is ready: ${count(store.keySpace.size, 'key')}`);
       else
         warnings.raise(
           'CLUSTER_STORE_INCOMPLETE',
-          `the store is ready with ${count(store.size, 'key')}, but may be incomplete: the node that it was copied from ` +
+          `the store is ready with ${count(store.keySpace.size, 'key')}, but may be incomplete: the node that it was copied from ` +
             'is gone and no reachable node has the rest, or a voter is up and has not answered for 30 s',
           { holds: () => unmet === undefined || !this.hasCaughtUp(unmet) },
         );
       this.changes.replayChanges(() => {
         store.noticeReady();
-        events.emit(new StoreReadyEvent(store.size, this.runtime.wall(), isComplete));
+        events.emit(new StoreReadyEvent(store.keySpace.size, this.runtime.wall(), isComplete));
       });
     }
     this.nodes.reviewState();

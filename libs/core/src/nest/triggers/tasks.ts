@@ -11,6 +11,7 @@ import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.j
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { runFenced } from '../leadership/current-work.js';
 import { Task, type TaskMethod, type TermEvent } from '../leadership/task.js';
+import { LocalNode } from '../node/local-node.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
@@ -31,6 +32,7 @@ export class Tasks {
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(OWN_LEADERSHIP)
     private readonly own: Pick<ClusterLeadership, 'createFence' | 'findElection' | 'declared' | 'departures'>,
+    @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(ClusterLeadership) leadership: Partial<Pick<ClusterLeadership, 'election'>>,
     @Inject(LeaderOffers) offers: LeaderOffers,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
@@ -64,6 +66,8 @@ export class Tasks {
     const tasks = new Map<string | undefined, Task>();
     const timers = new Map<Task, Cancel>();
     const begin = (event: TermEvent): void => {
+      // A leaving node may still win an election, to give up its seat.
+      if (this.node.hasFailed) return;
       const election = electionOf(event);
       const task =
         tasks.get(election) ??

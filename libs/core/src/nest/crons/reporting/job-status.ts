@@ -148,7 +148,7 @@ export class JobStatus {
 
   /** Waits like the calls of `ClusterCrons` on a node that has just started. */
   async awaitCopy(): Promise<void> {
-    await this.records.firstCopy.wait();
+    await this.records.awaitCopy();
   }
 
   /** A job that no node has is included once it is overdue. */

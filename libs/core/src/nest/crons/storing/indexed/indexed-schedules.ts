@@ -82,7 +82,7 @@ export class IndexedSchedules {
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
-    @Inject(LocalNode) node: LocalNode,
+    @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
@@ -159,10 +159,13 @@ export class IndexedSchedules {
     const listRunners = (handler: string): readonly string[] => this.listRunners(handlerKeyOf(handler));
     const wakeUps = new WakeUps({ window, bus, cluster, runtime, hasLeft, listRunners });
     const indexed = new IndexedRecords(requests, (write) => this.announce(window, wakeUps, write));
-    const switched = (): void => this.noteSwitch(window, wakeUps);
+    const switched = (): void => {
+      this.noteSwitch(window, wakeUps);
+      this.node.gate.review();
+    };
     const records = new SwitchedRecords({ engine, requests, indexed, openEntries, changed, switched, now });
     const parts = { engine, requests, records, rollout, cluster, options, hasLeft };
-    const switching = new IndexSwitch({ ...parts, isWanted: () => this.isWanted });
+    const switching = new IndexSwitch({ ...parts, gate: this.node.gate, isWanted: () => this.isWanted });
     const headStarts = new HeadStarts(
       requests,
       now,

@@ -1,0 +1,138 @@
+/** N15: the calls of a node that has just joined. */
+import { Injectable } from '@nestjs/common';
+import {
+  Cluster,
+  ClusterBus,
+  ClusterCrons,
+  ClusterLocks,
+  ClusterStore,
+  keyOf,
+  LEADER,
+  OnClusterMessage,
+} from '@nest-cluster/core';
+import { ClusterTestingModule } from '@nest-cluster/testing';
+import { itOnMesh } from '../../support/backend.js';
+
+type Call = (replica: Replica) => unknown;
+let calls: { readonly init?: Call; readonly bootstrap?: Call } = {};
+
+@Injectable()
+class Replica {
+  result: unknown;
+
+  constructor(
+    readonly cluster: Cluster,
+    readonly bus: ClusterBus,
+    readonly store: ClusterStore,
+    readonly locks: ClusterLocks,
+    readonly crons: ClusterCrons,
+  ) {}
+
+  async onModuleInit() {
+    if (calls.init) this.result = await this.make(calls.init);
+  }
+
+  async onApplicationBootstrap() {
+    if (calls.bootstrap) this.result = await this.make(calls.bootstrap);
+  }
+
+  @OnClusterMessage('name')
+  tellName() {
+    return this.cluster.self.name;
+  }
+
+  private async make(call: Call) {
+    try {
+      return await call(this);
+    } catch (error) {
+      return (error as { code: string }).code;
+    }
+  }
+}
+
+let cluster: ClusterTestingModule;
+
+beforeEach(async () => {
+  calls = {};
+  cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    module: (node) => ({ imports: [node], providers: [Replica] }),
+  });
+  await cluster.finish(cluster.node('node-1').store.set('limit', 500));
+});
+afterEach(() => cluster.close());
+
+async function restartWith(hooks: typeof calls, whileStopped?: () => void): Promise<unknown> {
+  const node = cluster.node('node-3');
+  await node.stop();
+  await cluster.settled();
+  whileStopped?.();
+  calls = hooks;
+  await node.start();
+  return node.get(Replica).result;
+}
+
+const askNames = async ({ bus }: Replica) => {
+  const { answers, missing } = await bus.ask('name');
+  return [...answers.map(({ answer }) => answer).sort(), ...missing];
+};
+
+it('N15: each asynchronous call of a bootstrap hook has the result that it has later', async () => {
+  const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
+  const bootstrap = (replica: Replica) =>
+    Promise.all([
+      askNames(replica),
+      replica.bus.request('node-1', 'name'),
+      replica.bus.request(LEADER, 'name').then((name) => name === cluster.leader?.name),
+      Promise.all(keys.map((key) => replica.bus.request(keyOf(key), 'name'))).then((all) =>
+        all.includes('node-3'),
+      ),
+      replica.store.get('limit'),
+      replica.store.update<number>('count', (count = 0) => count + 1).then(() => 'updated'),
+      replica.locks.run('lock', () => 'locked'),
+      replica.crons.listSchedules(),
+    ]);
+  expect(await restartWith({ bootstrap })).toEqual([
+    ['node-1', 'node-2', 'node-3'],
+    'node-1',
+    true,
+    false,
+    500,
+    'updated',
+    'locked',
+    [],
+  ]);
+});
+
+it('N15: ask() rejects before the join', async () => {
+  expect(await restartWith({ init: askNames })).toBe('CLUSTER_NOT_STARTED');
+});
+
+it('N15: size throws like has() while the node lacks the store', async () => {
+  expect(await restartWith({ init: ({ store }) => store.size })).toBe('CLUSTER_STORE_NOT_READY');
+});
+
+it('N15: a test may await ask() on a new node without moving its clocks', async () => {
+  await restartWith({});
+  expect(await askNames(cluster.node('node-3').get(Replica))).toEqual(['node-1', 'node-2', 'node-3']);
+});
+
+itOnMesh('N15: a node that never meets its cluster rejects ask(), and answers for keys itself', async () => {
+  const bootstrap = async (replica: Replica) => [
+    await replica.bus.request(keyOf('a'), 'name'),
+    await replica.bus.request('node-3', 'name'),
+    await askNames(replica).catch((error: { code: string }) => error.code),
+  ];
+  const isolate = () => cluster.split(['node-1', 'node-2'], ['node-3']);
+  expect(await restartWith({ bootstrap }, isolate)).toEqual([
+    'node-3',
+    'node-3',
+    'CLUSTER_QUORUM_UNAVAILABLE',
+  ]);
+});
+
+itOnMesh('N15: a later partition makes no call wait', async () => {
+  cluster.split(['node-1', 'node-2'], ['node-3']);
+  await cluster.advance(30_000);
+  expect(await askNames(cluster.node('node-3').get(Replica))).toEqual(['node-3']);
+});
