@@ -55,6 +55,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   Patterns: [
     ['API and workers', 'patterns/api-and-workers'],
     ['Database migrations', 'patterns/database-migrations'],
+    ['A connection that must exist once', 'patterns/one-connection'],
     ['Scripts', 'patterns/scripts'],
     ['Request contexts', 'patterns/request-contexts'],
     ['Start and graceful shutdown', 'patterns/lifecycle'],

@@ -1,3 +1,4 @@
+/** The recipe of 0.8.0, which must keep working. */
 import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { ClusterLocks, ClusterStore } from '@nest-cluster/core';
 import { Database } from './database.js';

@@ -17,7 +17,10 @@ it.each([
   ['guides/websockets', 'socket-io-example.ts'],
   ['guides/graphql', 'graphql-example.ts'],
   ['patterns/api-and-workers', 'workers-example.ts'],
-  ['patterns/database-migrations', 'migrations-example.ts'],
+  ['patterns/database-migrations', '../application/one-process/src/main.ts'],
+  ['patterns/one-connection', '../application/one-process/src/bot-connection.ts'],
+  ['guides/messages', '../application/one-process/src/changes.controller.ts'],
+  ['guides/messages', '../application/one-process/src/progress.controller.ts'],
   ['patterns/request-contexts', 'contexts-example.ts'],
 ])('%s prints %s', (page, file) => {
   const code = readCode(file).replace('./stubs/nestjs-graphql.js', '@nestjs/graphql');

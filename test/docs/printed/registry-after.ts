@@ -10,7 +10,7 @@ export class Syncs {
   ) {}
 
   async add(shop: string, cron: string): Promise<void> {
-    await this.crons.schedule('sync', { name: shop, cron });
+    await this.crons.schedule('sync', { name: shop, cron, timeZone: 'Europe/Warsaw' });
   }
 
   async remove(shop: string): Promise<void> {

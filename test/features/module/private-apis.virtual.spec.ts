@@ -37,7 +37,7 @@ it('lists a leader-only @Cron() with its name, expression and time zone', async 
   ]);
 });
 
-it('refuses to forward server-sent events, where a route answers with the last value', async () => {
+it('forwards a route that answers with the last value of an Observable', async () => {
   @Controller()
   class Prices {
     @Get()
@@ -45,16 +45,9 @@ it('refuses to forward server-sent events, where a route answers with the last v
     async last() {
       return of(1, 2);
     }
-
-    @Sse()
-    @LeaderOnly({ forward: true })
-    async events() {
-      return of(1, 2);
-    }
   }
   const { cluster, node } = await start(Prices);
   await expect(cluster.finish(node.get(Prices).last())).resolves.toBe(2);
-  await expect(cluster.finish(node.get(Prices).events())).rejects.toThrow('returns a stream');
 });
 
 it('hands over without waiting for server-sent events', async () => {

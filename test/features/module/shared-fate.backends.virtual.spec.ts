@@ -60,7 +60,7 @@ async function restartLast(hooks: object): Promise<void> {
 
 it('N16: after a bootstrap hook has failed, the node has left', async () => {
   await start();
-  let fail = (_: Error): void => undefined;
+  let fail: (error: Error) => void = () => undefined;
   const starting = restartLast({ onApplicationBootstrap: () => new Promise((_, reject) => (fail = reject)) });
   await cluster.eventually(
     'it has joined',

@@ -36,6 +36,7 @@ export type {
 export type { StoreRevision, StoreRevisionOf } from '../ports/store-provider.js';
 export { ClusterLocks, type LockCounters, type LockOptions, type LockStatus } from './locks/cluster-locks.js';
 export type { Lock } from './locks/lock.js';
+export { withClusterLock } from './lifecycle/with-cluster-lock.js';
 export { WithLock } from './locks/with-lock.decorator.js';
 export {
   ClusterRateLimiter,
@@ -107,6 +108,8 @@ export type { StoreEvent } from './store/store-subscriptions.js';
 export type { RequestOptions } from './bus/arguments.js';
 export { ClusterBus, type AskResult, type PublishOptions } from './bus/cluster-bus.js';
 export { ClusterMessage, MessagesMissedEvent } from './bus/cluster-message.js';
+export { OnEveryNode } from './bus/every-node.decorator.js';
+export type { ObservedMessage } from './bus/observed-topics.js';
 export { GroupJoinedEvent, GroupLeftEvent } from './bus/group-event.js';
 export type { GroupMember } from './bus/groups.js';
 export {

@@ -25,7 +25,7 @@ export type { PlaneMachine } from './data-plane/plane-machine.js';
 export type { DataPlaneConfig } from './data-plane/config.js';
 export { createDataPlane, type DataPlane } from './data-plane/data-plane.js';
 // Messages between applications, over the same links.
-export { plainBody } from './bus/plain-body.js';
+export { plainBody, withBuffers } from './bus/plain-body.js';
 export { type MessageBus } from './bus/message-bus.js';
 export { type Received } from './bus/received.js';
 export { readStream, type TakePart } from './bus/stream-reader.js';

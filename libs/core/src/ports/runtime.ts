@@ -3,7 +3,6 @@
  * virtual ones, so the shipped code runs unchanged in virtual time.
  */
 import { randomUUID } from 'node:crypto';
-import { promisify } from 'node:util';
 import type { Instant } from '@nest-cluster/protocol';
 import { monotonicMs, readClocks, wallMs } from './clock.js';
 import { inCleanContext } from './clean-context.js';
@@ -70,7 +69,11 @@ export const NODE_RUNTIME: Runtime = {
 
 /** Jest, Vitest and Sinon mark their fake timers. Other fakes lack the mark of Node's own, which a tracer's wrapper keeps. */
 export function hasFakeTimers(): boolean {
-  return 'clock' in setTimeout || 'mock' in setTimeout || !(promisify.custom in setTimeout);
+  return (
+    'clock' in setTimeout ||
+    'mock' in setTimeout ||
+    !(Symbol.for('nodejs.util.promisify.custom') in setTimeout)
+  );
 }
 
 /** Periodic checks run at multiples of this monotonic time, in milliseconds. An idle process then wakes up once for all of them. */

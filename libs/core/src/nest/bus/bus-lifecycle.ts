@@ -88,7 +88,10 @@ export class BusLifecycle {
       },
       release: (timeoutMs) => node.shutdown.hasBegun && wait(Math.min(timeoutMs, PARTING_MS)),
       left: () => stay?.(),
-      closed: () => RUNNING_BUSES.set(bus, false),
+      closed: () => {
+        RUNNING_BUSES.set(bus, false);
+        bus.observed.close();
+      },
     });
   }
 }

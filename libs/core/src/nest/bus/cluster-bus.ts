@@ -3,6 +3,7 @@
  * turn. Incoming ones are passed to methods with `@OnClusterMessage()`.
  */
 import { Inject, Injectable } from '@nestjs/common';
+import type { Observable } from 'rxjs';
 import { ClusterError, type NodeInfo } from '@nest-cluster/protocol';
 import {
   AwaitedWrites,
@@ -35,6 +36,7 @@ import { FailingCalls } from '../warnings/failing-calls.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { LeaderWait } from './leader-wait.js';
 import { messageSubscription, type MessageHandlerOptions } from './message.decorators.js';
+import { ObservedTopics, type ObservedMessage } from './observed-topics.js';
 import { PeerWait } from './peer-wait.js';
 import { requestByKey } from './request-key.js';
 import { requestLeader, type LeaderAsk } from './request-leader.js';
@@ -68,7 +70,7 @@ export interface AskResult<Answer> {
 /**
  * Sends messages and requests to other nodes. Inject it anywhere. With an interface of topics,
  * `ClusterBus<Topics>`, bodies and answers are type-checked. Bodies may contain the same values as the store,
- * up to `bus.bodyBytesMax` (16 MiB).
+ * and instances of classes, which arrive as plain objects. They have up to `bus.bodyBytesMax` (16 MiB).
  */
 @Injectable()
 export class ClusterBus<Topics extends object = object> {
@@ -82,6 +84,9 @@ export class ClusterBus<Topics extends object = object> {
   readonly writes = new AwaitedWrites();
   /** @internal */
   readonly gate = new MessageGate();
+
+  /** @internal */
+  readonly observed: ObservedTopics;
 
   private readonly inGroups: Groups;
   private readonly leaderWait: LeaderWait;
@@ -111,6 +116,9 @@ export class ClusterBus<Topics extends object = object> {
     });
     this.writes.setCounter('ephemeral', entries.storeWrites);
     this.inGroups = new Groups(entries, events, runtime);
+    this.observed = new ObservedTopics(this.handlers, (pattern, handle) =>
+      topicHandler(messageSubscription(pattern), leadership, 'an observer', handle, events),
+    );
     this.peerWait = new PeerWait(node, runtime, () => limits.refused('messages'));
     this.leaderWait = new LeaderWait(
       () => this.mayFindLeader(),
@@ -252,6 +260,18 @@ export class ClusterBus<Topics extends object = object> {
     // The handler knows the type of the body.
     const handle = handler as (message: ClusterMessage) => unknown;
     return this.handlers.add(topicHandler(subscription, this.leadership, 'a handler', handle, this.events));
+  }
+
+  /**
+   * The messages of all nodes whose topic matches the pattern, in which `*` matches any characters. An `@Sse()` route can return it. It
+   * listens while it has a subscriber, takes no requests, and completes when the application has closed.
+   */
+  observe<Topic extends TopicOf<Topics>>(pattern: Topic): Observable<ObservedMessage<BodyOf<Topics, Topic>>>;
+  /** With a wildcard, the type of the bodies is not known. */
+  observe(pattern: `${string}*${string}`): Observable<ObservedMessage>;
+  observe(pattern: string): Observable<ObservedMessage> {
+    checkTopic(pattern);
+    return this.observed.observe(pattern);
   }
 
   /** @internal Like `handle`, for an adapter with its own wildcards. Without a glob, it handles only the topic itself. */

@@ -3,5 +3,9 @@ import { OWN_BUS } from '../tokens.js';
 import { ClusterBus } from './cluster-bus.js';
 import { EphemeralEntries } from '../../planes/index.js';
 import { BusLifecycle } from './bus-lifecycle.js';
+import { SharedEvents } from './shared-events.js';
 
-export const BUS: Feature = { providers: [EphemeralEntries, BusLifecycle], offers: [OWN_BUS, ClusterBus] };
+export const BUS: Feature = {
+  providers: [EphemeralEntries, BusLifecycle, SharedEvents],
+  offers: [OWN_BUS, ClusterBus],
+};

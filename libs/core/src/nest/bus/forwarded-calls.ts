@@ -18,7 +18,7 @@ import { tracedCall, tracedHandler } from './traced-message.js';
 import type { ApplicationFilters } from '../http/application-filters.js';
 import { ResultCodec, type Returned } from './forwarded-results.js';
 import { decodeError, encodeError, type Thrown } from './forwarded-errors.js';
-import { metadataOf } from '../methods.js';
+import { declarationOf, metadataOf } from '../methods.js';
 import { traceparent } from '../tracing/traced.js';
 import { keepOnlyWork } from '../leadership/current-work.js';
 import { TextLogger } from '../text-logger.js';
@@ -31,6 +31,12 @@ const CONCURRENCY = 10_000;
 const MISSING_MS = 1_000;
 
 const WARNINGS_MAX = 100;
+
+/** The parameters that hold a connection, by Nest's numbers of their kinds. */
+const BOUND_PARAMETERS: Readonly<Record<string, readonly string[]>> = {
+  http: ['@Req()', '@Res()', '@Next()'],
+  ws: ['@ConnectedSocket()'],
+};
 
 const logger = new TextLogger('ClusterLeadership');
 
@@ -54,11 +60,16 @@ export function forward(
     );
   if (bus.handlers.topics.includes(topic))
     throw invalid(`${label} forwards its calls, so its class needs a name of its own, and one instance`);
+  const bound = findBoundDecorator(decorated);
+  if (bound !== undefined)
+    throw invalid(
+      `${label} has ${bound}, which needs the connection of its client, so it cannot run on another node. ` +
+        'Keep that part in the route, and forward a method that takes and returns data. For a stream, use ClusterBus.observe() or stream()',
+    );
   const results = new ResultCodec();
   const lostClasses = new Set<string>();
   // Nest answers these with the last value of an Observable.
-  const takesLastValue =
-    ['http', 'graphql'].includes(originOf(decorated)) && !metadataOf(decorated, '__sse__');
+  const takesLastValue = ['http', 'graphql'].includes(originOf(decorated));
 
   const run = async (args: unknown): Promise<Outcome> => {
     try {
@@ -112,6 +123,15 @@ export function forward(
   });
   const subscription = { type: 'message', topic, concurrency: CONCURRENCY } as const;
   return bus.handlers.add(topicHandler(subscription, leadership, label, ({ body }) => run(body)));
+}
+
+function findBoundDecorator(method: object): string | undefined {
+  if (metadataOf(method, '__sse__')) return '@Sse()';
+  const { prototype, name } = declarationOf(method) ?? {};
+  const parameters: unknown =
+    prototype && Reflect.getMetadata('__routeArguments__', prototype.constructor, name as string);
+  const kinds = Object.keys(isObject(parameters) ? parameters : {}).map((key) => key.split(':')[0]);
+  return BOUND_PARAMETERS[originOf(method)]?.find((_, kind) => kinds.includes(String(kind)));
 }
 
 function invalid(problem: string): ClusterError {

@@ -390,6 +390,7 @@ export abstract class Leadership {
   /** @internal Ends the candidacy for good. The lease is released when the work has ended, however long that takes (L4). */
   async withdraw(): Promise<void> {
     this.mayLead = false;
+    this.gate.review();
     this.stepDown();
     await this.starting?.catch(() => undefined);
     await this.unsettled.settled();

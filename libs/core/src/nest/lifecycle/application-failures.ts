@@ -25,6 +25,7 @@ export function watchFailures(modules: ModulesContainer, listener: FailureListen
   if (isWatching) return;
   isWatching = true;
   const [context, http] = [NestApplicationContext.prototype, NestApplication.prototype];
+  wrapMethod(context, 'callInitHook', reportIn('start'));
   wrapMethod(context, 'callBootstrapHook', (call, each, application) => {
     watchMicroservice(application, each);
     return reportIn('start')(call, each, application);

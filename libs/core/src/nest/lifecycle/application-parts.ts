@@ -26,6 +26,7 @@ import { needsLeader } from '../leadership/leader-only.rules.js';
 @Injectable()
 export class ApplicationParts {
   private readonly hooks: HooksReminder;
+  private checkWork: ((work: string) => void) | undefined;
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
@@ -44,6 +45,8 @@ export class ApplicationParts {
   /** Connects the handlers. Throws `CLUSTER_HANDLER_INVALID` for a handler that could never be called. */
   explore(): void {
     this.explorer.explore();
+    // After an early join, the backend is open already.
+    if (this.leaderOnly.work !== undefined) this.checkWork?.(this.leaderOnly.work);
   }
 
   endListeners(): void {
@@ -52,6 +55,7 @@ export class ApplicationParts {
 
   /** Lets `check` refuse the work that needs a leader: what the application has now, and each such handler of a lazy module. */
   checkLeaderWork(check: (work: string) => void): void {
+    this.checkWork = check;
     if (this.leaderOnly.work !== undefined) check(this.leaderOnly.work);
     this.explorer.inspect({ handler: (method, label) => void (needsLeader(method) && check(label)) });
   }

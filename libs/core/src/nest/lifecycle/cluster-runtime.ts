@@ -10,6 +10,8 @@ import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import { runtimeOf, type Cancel } from '../../ports/runtime.js';
+import { inCleanContext } from '../../ports/clean-context.js';
+import { notReady } from '../store/store-access.js';
 import { TextLogger } from '../text-logger.js';
 import { watchFailures } from './application-failures.js';
 import { ApplicationParts } from './application-parts.js';
@@ -18,16 +20,19 @@ import { NodeReporter } from '../node-reporter.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { awaitQuorum } from './quorum-wait.js';
 import { ShortProcess } from './short-process.js';
-import { BACKEND, OWN_CLUSTER, RESOLVED_OPTIONS } from '../tokens.js';
+import { BACKEND, OWN_CLUSTER, OWN_EVENTS, RESOLVED_OPTIONS } from '../tokens.js';
 import { LocalNode } from '../node/local-node.js';
-import type { Backend } from '../node/backend.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
+import type { WaitLimits } from '../node/start-gate.js';
+import type { Backend, OpenBackend } from '../node/backend.js';
 
 /** An application whose port is taken has so long to try again, in milliseconds. */
 const LISTEN_AGAIN_MS = 1_000;
 
 @Injectable()
 export class ClusterRuntime implements OnApplicationShutdown {
-  private starting: Promise<void> | undefined;
+  private joining: Promise<OpenBackend> | undefined;
+  private phase: 'created' | 'init' | 'bootstrap' = 'created';
   private closing: Promise<void> | undefined;
   private cancelGivingUp: Cancel | undefined;
 
@@ -39,8 +44,10 @@ export class ClusterRuntime implements OnApplicationShutdown {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(NodeReporter) private readonly reporter: NodeReporter,
     @Inject(ShortProcess) private readonly shortProcess: ShortProcess,
+    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(ModulesContainer) modules: ModulesContainer,
   ) {
+    node.register('held events', { closing: () => events.abandonHold() });
     watchFailures(modules, {
       failed: (phase) => this.leaveAfterFailure(phase),
       listens: () => {
@@ -55,17 +62,65 @@ export class ClusterRuntime implements OnApplicationShutdown {
     });
   }
 
+  /** Nest begins to call `onModuleInit`. */
+  noteInit(): void {
+    if (this.phase === 'created') this.phase = 'init';
+    this.events.holdNewListeners();
+  }
+
   async bootstrap(): Promise<void> {
-    if (this.node.hasFailed) throw leftAfterFailure();
+    const { node, options } = this;
+    if (node.hasFailed) throw leftAfterFailure();
     // `init()` of a microservice calls the hook twice.
-    if (this.node.running !== undefined) return;
+    if (this.phase === 'bootstrap' && node.running !== undefined) return;
     this.application.explore();
-    this.starting = this.start();
+    this.phase = 'bootstrap';
+    this.events.endHold();
     try {
-      await this.starting;
+      const { orRefusal } = await (this.joining ??= this.join());
+      node.shutdown.check();
+      await orRefusal(
+        options.role === 'client'
+          ? this.shortProcess.awaitCluster()
+          : awaitQuorum(this.cluster, options.waitForQuorum, node),
+      );
+      node.shutdown.check();
     } catch (error) {
-      if (this.node.shutdown.hasBegun) return this.node.shutdown.cutShort();
+      if (node.shutdown.hasBegun) return node.shutdown.cutShort();
       await this.close();
+      throw error;
+    }
+  }
+
+  /** N17: joins if the bootstrap hooks have not begun, waits for the store, and calls `work` with the milliseconds that are left. */
+  async runEarly<Result>(
+    limits: WaitLimits & { readonly ms: number },
+    work: (leftMs: number) => Promise<Result>,
+  ): Promise<Result> {
+    const { node, options } = this;
+    const runtime = runtimeOf(options);
+    if (node.hasFailed) throw leftAfterFailure();
+    const isEarly = this.phase !== 'bootstrap';
+    const deadline = runtime.mono() + limits.ms;
+    const awaitStore = async (): Promise<void> => {
+      const hasStore = await node.gate.until('store', limits);
+      limits.signal?.throwIfAborted();
+      if (isEarly) node.shutdown.check();
+      if (!hasStore)
+        throw notReady(
+          `after ${limits.ms} ms`,
+          node.running?.store.copyFailure ?? 'start the other nodes at the same time',
+        );
+    };
+    try {
+      if (isEarly) this.events.beginHold();
+      if (this.phase === 'init') this.events.holdNewListeners();
+      const { orRefusal } = await (this.joining ??= inCleanContext(() => this.join()));
+      await orRefusal(awaitStore());
+      return await work(Math.max(0, Math.floor(deadline - runtime.mono())));
+    } catch (error) {
+      if (isEarly && node.shutdown.hasBegun) return node.shutdown.cutShort();
+      if (this.phase === 'created') await this.leaveAfterFailure('start');
       throw error;
     }
   }
@@ -78,7 +133,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
   /** The node's sockets would keep the process alive, and the node would go on leading. */
   private async leaveAfterFailure(phase: 'start' | 'shutdown'): Promise<void> {
     const { node } = this;
-    if (phase === 'start' && (this.starting === undefined || node.shutdown.hasBegun || this.closing)) return;
+    if (phase === 'start' && (this.joining === undefined || node.shutdown.hasBegun || this.closing)) return;
     if (phase === 'start') {
       node.hasFailed = true;
       this.application.endListeners();
@@ -92,19 +147,17 @@ export class ClusterRuntime implements OnApplicationShutdown {
     if (node.gate.canWait) await leaving;
   }
 
-  private async start(): Promise<void> {
-    const { options, cluster, node, reporter } = this;
+  private async join(): Promise<OpenBackend> {
+    const { node, reporter } = this;
     const { shutdown } = node;
     shutdown.check();
-    const { running, self, join, orRefusal } = await this.backend.open();
+    const backend = await this.backend.open();
     shutdown.check();
-    const entered = node.start(running, self);
-    join();
+    const entered = node.start(backend.running, backend.self);
+    backend.join();
     reporter.reviewState();
     await shutdown.orStop(entered);
-    if (options.role === 'client') return orRefusal(this.shortProcess.awaitCluster());
-    await orRefusal(awaitQuorum(cluster, options.waitForQuorum, node));
-    shutdown.check();
+    return backend;
   }
 
   private close(): Promise<void> {
@@ -117,7 +170,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
     // Do not report the other members as down when this node stops.
     reporter.stop();
     node.beginShutdown();
-    await this.starting?.catch(() => undefined);
+    await this.joining?.catch(() => undefined);
     await node.close(() => this.backend.close());
   }
 }

@@ -30,6 +30,7 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
 
   onModuleInit(): void {
     this.order.noteCall('ClusterStartModule', 'onModuleInit');
+    this.runtime.noteInit();
     const instances = new Set(
       [...this.modules.values()]
         .flatMap(({ providers, controllers }) => [...providers.values(), ...controllers.values()])

@@ -72,7 +72,7 @@ export class ChangeReporter {
 
   private report(change: ApplicationChange): void {
     if (!this.hasListeners) return;
-    if (!this.access.isReady) return this.keep(change);
+    if (!this.access.isReady || this.events.isHeld) return this.keep(change);
     if (this.replay.size > 0) this.replay.delete(change.key);
     // A listener may write the key again, so the backlogs must have this change first.
     this.live.next(change);

@@ -172,10 +172,13 @@ export class StoreReporter implements StoreProviderListener {
             'is gone and no reachable node has the rest, or a voter is up and has not answered for 30 s',
           { holds: () => unmet === undefined || !this.hasCaughtUp(unmet) },
         );
-      this.changes.replayChanges(() => {
+      const announce = (): void => {
         store.noticeReady();
         events.emit(new StoreReadyEvent(store.keySpace.size, this.runtime.wall(), isComplete));
-      });
+      };
+      events.afterHold(() => this.changes.replayChanges(announce));
+      // After an early join, the store can be used before its listeners exist (N17).
+      store.noticeReady();
     }
     this.nodes.reviewState();
   }

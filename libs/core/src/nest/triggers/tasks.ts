@@ -90,7 +90,9 @@ export class Tasks {
       tasks.delete(election);
     });
     return this.events.attach(type, {
-      deliver: (event) => void (event.type === type && matches(event) && begin(event)),
+      // After an early join, the event of the current term is still to come.
+      deliver: (event) =>
+        void (event.type === type && event.signal !== current?.signal && matches(event) && begin(event)),
       close: () => {
         departures.unsubscribe();
         timers.forEach((cancel) => cancel());

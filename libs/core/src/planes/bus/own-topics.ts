@@ -12,7 +12,13 @@ export const WRITES_TOPIC = 'nest-cluster:writes';
 /** Topics of calls of leader-only methods begin with it. */
 export const FORWARDED = 'nest-cluster:leader:';
 
+/** Topics of the events for `@OnEveryNode()` begin with it. */
+export const EVENTS = 'nest-cluster:event:';
+
+/** The topic of the handlers that only observe messages by their globs, and take no requests. */
+export const OBSERVED_TOPIC = 'nest-cluster:observed';
+
 /** True for the library's own traffic, which has no spans and does not delay a shutdown. */
 export function isHousekeeping(topic: string): boolean {
-  return topic.startsWith('nest-cluster:') && !topic.startsWith(FORWARDED);
+  return topic.startsWith('nest-cluster:') && !topic.startsWith(FORWARDED) && !topic.startsWith(EVENTS);
 }

@@ -5,6 +5,7 @@
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { FailureCode } from '../../wire/index.js';
 import type { EphemeralEntries, EphemeralSpace } from '../ephemeral/ephemeral-entries.js';
+import { OBSERVED_TOPIC } from './own-topics.js';
 import type { Received } from './received.js';
 import { topicMatcher, type TopicMatcher } from './topic-pattern.js';
 
@@ -108,7 +109,9 @@ export class TopicHandlers {
   closestTo(topic: string): readonly TopicHandler[] {
     const named = this.named(topic);
     if (named.length > 0) return named;
-    const [longest] = [...this.of(topic)].sort((one, other) => other.topic.length - one.topic.length);
+    const [longest] = this.of(topic)
+      .filter((handler) => handler.topic !== OBSERVED_TOPIC)
+      .sort((one, other) => other.topic.length - one.topic.length);
     return longest === undefined ? NONE : this.named(longest.topic);
   }
 

@@ -1,9 +1,10 @@
 /** Encodes message bodies like store values, with a limit of their own. */
+import { dataOfBody } from './plain-object.js';
 import { encodeInParts, type EncodedParts } from './value-encoder.js';
 
 const ADVICE = 'send it in parts; bus.bodyBytesMax (CLUSTER_BUS_BODY_BYTES_MAX) allows at most 16 MiB';
 
 /** Throws `CLUSTER_VALUE_INVALID` with the path of the invalid part, or `CLUSTER_VALUE_TOO_LARGE`. */
 export function encodeBody(body: unknown, bytesMax: number): EncodedParts {
-  return encodeInParts(body, bytesMax, ADVICE);
+  return encodeInParts(body, bytesMax, ADVICE, dataOfBody);
 }

@@ -26,6 +26,17 @@ export function dataOfInstance(instance: object): unknown {
   return fields.length > 0 ? Object.fromEntries(fields) : instance;
 }
 
+/**
+ * Like `dataOfInstance`, but as a forwarded call converts it: an event may have no fields, and fields that hold a function are its
+ * methods.
+ */
+export function dataOfBody(instance: object): unknown {
+  const isOrdinary = Object.prototype.toString.call(instance) === '[object Object]';
+  if (!isOrdinary || instance instanceof Error || 'toJSON' in instance || 'then' in instance)
+    return dataOfInstance(instance);
+  return Object.fromEntries(Object.entries(instance).filter(([, field]) => typeof field !== 'function'));
+}
+
 /** What an object is, for an error message. */
 export function nameOf(value: object): string {
   const name: unknown = value.constructor?.name;

@@ -34,15 +34,18 @@ export function encodeValue(
   advice = STORE_ADVICE,
   takesInstances = false,
 ): string {
-  return joinParts(encodeInParts(value, bytesMax, advice, takesInstances));
+  return joinParts(encodeInParts(value, bytesMax, advice, takesInstances ? dataOfInstance : undefined));
 }
+
+/** Returns the data of an instance, or the instance if it has none. */
+type Conversion = (instance: object) => unknown;
 
 /** As `encodeValue`, without joining long parts. */
 export function encodeInParts(
   value: unknown,
   bytesMax: number,
   advice: string,
-  takesInstances = false,
+  convert?: Conversion,
 ): EncodedParts {
   if (typeof value === 'string' && value.length < PART_LENGTH_MIN && !WIDE.test(value)) {
     // Fast path for the most common type.
@@ -51,7 +54,7 @@ export function encodeInParts(
     return text;
   }
   try {
-    return new ValueEncoder(bytesMax, advice, takesInstances).encode(value);
+    return new ValueEncoder(bytesMax, advice, convert).encode(value);
   } catch (error) {
     if (error instanceof ClusterError) throw error;
     throw new ClusterError('CLUSTER_VALUE_INVALID', `the value cannot be read: ${messageOf(error)}`);
@@ -71,7 +74,7 @@ class ValueEncoder {
   constructor(
     private readonly bytesMax: number,
     private readonly advice: string,
-    private readonly takesInstances: boolean,
+    private readonly convert: Conversion | undefined,
   ) {}
 
   encode(value: unknown): EncodedParts {
@@ -131,7 +134,7 @@ class ValueEncoder {
   }
 
   private writeInstance(instance: object): void {
-    const data = this.takesInstances ? dataOfInstance(instance) : instance;
+    const data = this.convert ? this.convert(instance) : instance;
     if (data === instance) throw this.invalid(nameOf(instance));
     // The instance has taken a level already.
     if (typeof data === 'object' && data !== null && isPlain(data)) this.writeRecord(data);
@@ -254,7 +257,7 @@ class ValueEncoder {
       'CLUSTER_VALUE_INVALID',
       `${shown} is ${what}, which cannot be stored or sent; supported are null, booleans, numbers, bigints, strings, arrays, ` +
         'plain objects, Map, Set, Date, Uint8Array and undefined. ' +
-        (this.takesInstances
+        (this.convert
           ? 'An instance needs toJSON() or public fields, and must be no error and no promise'
           : '{ ...object } copies the fields of an instance'),
     );

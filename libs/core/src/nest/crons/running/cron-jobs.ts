@@ -81,7 +81,7 @@ export class CronJobs {
       );
     });
     node.register('jobs', {
-      enter: () => (node.isOpen ? this.start() : placement.completeOffers()),
+      enter: () => (node.isOpen ? this.start() : events.afterHold(() => placement.completeOffers())),
       opened: () => {
         if (node.state === 'member') this.start();
       },

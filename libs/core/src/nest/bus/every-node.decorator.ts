@@ -1,0 +1,28 @@
+/** The decorator for a listener of Nest's `EventEmitter2` that needs the events of all nodes. */
+import { handles } from '../events/handler.decorators.js';
+
+/**
+ * A method with `@OnEvent()` also hears the events that other nodes emit, each at most once. It gets copies of their arguments, in
+ * which instances of classes are plain objects. An event of this node reaches it as before, with the original objects. Listeners
+ * without this decorator hear only their own node.
+ *
+ * @example
+ * ```ts
+ * class Settings {
+ *   private theme = 'light';
+ *
+ *   \@OnEvent('settings.updated')
+ *   \@OnEveryNode()
+ *   apply({ theme }: { theme: string }): void {
+ *     this.theme = theme;
+ *   }
+ * }
+ * ```
+ */
+export const OnEveryNode = (): MethodDecorator => handles({ type: 'everyNode' });
+
+declare module '../events/handler.decorators.js' {
+  interface HandlerKinds {
+    readonly everyNode: { readonly type: 'everyNode' };
+  }
+}
