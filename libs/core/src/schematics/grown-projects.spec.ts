@@ -178,6 +178,20 @@ describe('a monorepo', () => {
     expect(addTo(files, 'shop').messages.join()).toContain('-f apps/shop/Dockerfile');
   });
 
+  it.each(['shop', 'billing', '@acme/all'])('makes two clusters on one engine in the package %s', (name) => {
+    const files = monorepo('rspack', {}, { name });
+    const printed = ['shop', 'billing'].flatMap(
+      (each) => add(files, { engine: 'nats', kubernetes: true, sourceRoot: `apps/${each}/src` }).messages,
+    );
+    const [first, second] = ['k8s', 'k8s/billing'].map(
+      (folder) =>
+        /CLUSTER_NAME, value: (\S*)/u.exec(files.get(`${folder}/base/deployment.yaml`) ?? '')?.[1] ?? name,
+    );
+    expect(first).toBe(name);
+    expect(second).not.toBe(name);
+    expect(printed.join()).toContain(`a cluster of its own, ${second}.`);
+  });
+
   it('gives each application a Compose file', () => {
     const files = monorepo('rspack');
     for (const name of ['shop', 'billing']) add(files, { sourceRoot: `apps/${name}/src` });

@@ -52,6 +52,11 @@ export function addKubernetes(
   const files = renderApplication(workload, folder);
   const areWritten = writeManifests(tree, report, files, folder);
   if (areWritten) checkProbes(report, files, server, project.main);
+  if (areWritten && workload.setup === 'engine' && !project.isDefault)
+    report.logger.info(
+      `This application is a cluster of its own, ${workload.variables['CLUSTER_NAME']}. If it already has data on the engine, or shares ` +
+        `schedules or the store with another application, change CLUSTER_NAME in ${folder}/base/deployment.yaml`,
+    );
   if (workload.setup !== 'engine' && (size < 3 || size > 10))
     report.logger.warn(
       `A mesh needs 3 pods to outlive the loss of one, and supports 10, but --size is ${size}`,
@@ -85,6 +90,8 @@ function describeWorkload(
     variables: {
       // The data on an engine belongs to the name of the cluster, which has been that of the package so far.
       ...(name === manifest.name && { CLUSTER_NAME: name }),
+      // The applications of a monorepo share that package, and would share one leader and one store.
+      ...(!project.isDefault && { CLUSTER_NAME: `${nameObjects(manifest.name ?? '')}-${name}` }),
       ...((strategy === 'postgres' || strategy === 'redis') && { CLUSTER_SCHEDULES: 'indexed' }),
     },
     isExample: false,
