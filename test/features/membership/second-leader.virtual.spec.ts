@@ -29,6 +29,7 @@ import { ClusterMetricsModule } from '@nest-cluster/prometheus';
 import { ClusterHealthIndicator } from '@nest-cluster/terminus';
 import { ClusterTestingModule, isolatedCluster, MemoryLeaseServer } from '@nest-cluster/testing';
 import { time } from '../../support/virtual-nodes.js';
+import { checkRule, outcomeOf, replaceMethod } from '../store/rules.fixture.js';
 
 const secret = 'a'.repeat(32);
 const silent: ClusterStrategy = { name: 'silent', discover: () => Promise.resolve([]) };
@@ -83,6 +84,16 @@ describe('L16: a mesh that cannot rule out a second leader', () => {
       message: expect.stringMatching(/^(Billing\.charge\(\)|Poller,).* needs one leader/),
     });
   });
+
+  checkRule(
+    'lets no two replicas lead that never meet',
+    async () => {
+      for (const _ of [1, 2]) await outcomeOf(start({ secret }, JOB));
+      await time.advance(60_000);
+      expect(apps.filter((app) => app.get(ClusterLeadership).isLeader())).toHaveLength(0);
+    },
+    { 'the setup is not checked': replaceMethod('ApplicationParts', 'checkLeaderWork', () => undefined) },
+  );
 
   it('connects no job of a lazy module', async () => {
     @Module(JOB)
@@ -174,22 +185,31 @@ describe('D6: a list that lacks even this node', () => {
     expect(leads(app)).toBe(true);
   });
 
-  it('ends no voter', async () => {
-    let listed = [1, 2, 3].map((host) => `127.0.0.${host}:20001`);
-    const cluster = await ClusterTestingModule.start({
-      time: 'virtual',
-      options: { size: undefined, lostMajority: 'discovery', strategy: late(() => listed) },
-      module: (node) => ({ imports: [node] }),
-    });
-    try {
-      listed = [];
-      cluster.split(['node-1'], ['node-2', 'node-3']);
-      await cluster.advance(120_000);
-      expect(cluster.nodes.filter(({ isLeader }) => isLeader)).toHaveLength(1);
-    } finally {
-      await cluster.close();
-    }
-  });
+  checkRule(
+    'ends no voter',
+    async () => {
+      let listed = [1, 2, 3].map((host) => `127.0.0.${host}:20001`);
+      const cluster = await ClusterTestingModule.start({
+        time: 'virtual',
+        options: { size: undefined, lostMajority: 'discovery', strategy: late(() => listed) },
+        module: (node) => ({ imports: [node] }),
+      });
+      try {
+        listed = [];
+        cluster.split(['node-1'], ['node-2', 'node-3']);
+        await cluster.advance(120_000);
+        expect(cluster.nodes.filter(({ isLeader }) => isLeader)).toHaveLength(1);
+      } finally {
+        await cluster.close();
+      }
+    },
+    {
+      'an empty list is an answer': replaceMethod('ClusterDiscovery', 'start', (original, [task]) => {
+        const { strategy } = task as { strategy: ClusterStrategy };
+        return original({ ...(task as object), strategy: { ...strategy, explainEmptyList: undefined } });
+      }),
+    },
+  );
 
   it.each([
     ['writes slowly', 3_000, true],
