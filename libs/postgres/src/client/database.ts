@@ -12,6 +12,8 @@ import { SessionPool, STATEMENTS_MAX } from './session-pool.js';
 export interface Database {
   /** `isPrepared`: the connection may keep the plan of the statement, which saves most of the time of a complex one. */
   query(sql: string, values?: readonly string[], isPrepared?: boolean): Promise<readonly Row[]>;
+  /** Like `query`, ahead of the statements that wait. Undefined if the application's client decides their order. */
+  readonly queryFirst?: Database['query'];
   /** Undefined if the client cannot listen to notifications. */
   readonly channel?: Channel | undefined;
   /** Replaces the connections. Undefined, like `close`, if all of them belong to the application. */
@@ -50,6 +52,7 @@ function ownSessions(open: OpenConnection): Database {
   const pool = new SessionPool(open);
   return {
     query: (sql, values, isPrepared) => pool.query(sql, values, isPrepared),
+    queryFirst: (sql, values, isPrepared) => pool.queryFirst(sql, values, isPrepared),
     channel: pool,
     reconnect: () => pool.reconnect(),
     close: () => pool.close(),

@@ -23,7 +23,12 @@ const SPARE_RETRY_MS = 5_000;
 /** The server has ended one session, which says nothing about the others. */
 const TERMINATED = '57P01';
 
+/** A statement that has waited so long gets a session that urgent ones would take, unless it is their only one. In milliseconds. */
+const PATIENCE_MS = 2_500;
+
 interface Waiter {
+  readonly isUrgent: boolean;
+  readonly since: number;
   readonly resolve: (session: Session) => void;
   readonly reject: (reason: unknown) => void;
 }
@@ -37,10 +42,13 @@ export class SessionPool implements Channel {
   private readonly busy = new Set<Session>();
   /** Busy sessions that end after their statement. */
   private readonly outdated = new Set<Session>();
+  /** Busy sessions with an urgent statement. */
+  private readonly urgent = new Set<Session>();
   private readonly listening = new Set<Session>();
   private readonly waiting = new Set<Waiter>();
   private listener: SharedListener | undefined;
   private isGrowing = false;
+  private isHolding = false;
   private failedAt = -Infinity;
   private spareFailedAt = -Infinity;
   private attempt = 0;
@@ -51,6 +59,14 @@ export class SessionPool implements Channel {
 
   query(sql: string, values?: readonly string[], isPrepared?: boolean): Promise<readonly Row[]> {
     return this.use((session) => session.query(sql, values, isPrepared));
+  }
+
+  /** For leases and sessions. A busy event loop may send only one statement on each session in a second, so these go first (L17). */
+  queryFirst(sql: string, values?: readonly string[], isPrepared?: boolean): Promise<readonly Row[]> {
+    return this.use(async (session) => {
+      this.urgent.add(session);
+      return session.query(sql, values, isPrepared);
+    }, true);
   }
 
   isPooled(signal: AbortSignal): Promise<boolean | undefined> {
@@ -88,11 +104,11 @@ export class SessionPool implements Channel {
     return this.idle.size + this.busy.size;
   }
 
-  private use<Answer>(request: (session: Session) => Promise<Answer>): Promise<Answer> {
-    const [free] = this.idle;
+  private use<Answer>(request: (session: Session) => Promise<Answer>, isUrgent = false): Promise<Answer> {
+    const [free] = isUrgent || this.waiting.size === 0 ? this.idle : [];
     // A session has the same deadline, so only a request that waits for one needs another.
     if (free === undefined)
-      return inTime(async (signal) => this.runOn(await this.take(signal), request, signal));
+      return inTime(async (signal) => this.runOn(await this.take(signal, isUrgent), request, signal));
     this.idle.delete(free);
     this.busy.add(free);
     return this.runOn(free, request);
@@ -119,13 +135,13 @@ export class SessionPool implements Channel {
     }
   }
 
-  private take(signal: AbortSignal): Promise<Session> {
+  private take(signal: AbortSignal, isUrgent = false): Promise<Session> {
     return new Promise((resolve, reject) => {
-      const waiter = { resolve, reject };
+      const waiter = { isUrgent, since: monotonicMs(), resolve, reject };
       const giveUp = (): void => void (this.waiting.delete(waiter) && reject(signal.reason));
       signal.addEventListener('abort', giveUp, { once: true });
       this.waiting.add(waiter);
-      this.serveWaiters();
+      if (!this.isHolding) this.serveWaiters();
     });
   }
 
@@ -133,11 +149,24 @@ export class SessionPool implements Channel {
     this.busy.delete(session);
     if (this.outdated.delete(session)) session.end();
     if (!session.ended.aborted) this.idle.add(session);
-    this.serveWaiters();
+    if (!this.urgent.delete(session) || this.findOverdue()) return this.serveWaiters();
+    // The answer to a late renewal causes the next one at once. That must find the session, so the others wait for the end of this task.
+    this.isHolding = true;
+    process.nextTick(() => {
+      this.isHolding = false;
+      this.serveWaiters();
+    });
+  }
+
+  private findOverdue(): Waiter | undefined {
+    if (this.urgent.size === 0) return undefined;
+    return [...this.waiting].find(({ isUrgent, since }) => !isUrgent && monotonicMs() - since > PATIENCE_MS);
   }
 
   private serveWaiters(): void {
-    for (const waiter of this.waiting) {
+    while (this.waiting.size > 0) {
+      const all = [...this.waiting];
+      const waiter = this.findOverdue() ?? all.find(({ isUrgent }) => isUrgent) ?? (all[0] as Waiter);
       const [session] = this.idle;
       if (session === undefined) return void this.grow();
       this.waiting.delete(waiter);

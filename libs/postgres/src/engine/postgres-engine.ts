@@ -45,6 +45,7 @@ async function connectCluster(
     channel: direct?.channel ? provenChannel(direct.channel, database) : database.channel,
     reconnect: () => [database, direct].forEach((each) => each?.reconnect?.()),
   };
+  const urgent: Database = { ...shared, ...(database.queryFirst && { query: database.queryFirst }) };
   const facts = new ServerFacts(shared);
   const schema = new Schema(shared, settings, cluster);
   // All traffic whose amount the application decides takes turns, so that it never has more than one of the two connections.
@@ -57,8 +58,8 @@ async function connectCluster(
   const schedules = new ScheduleTable(laneOf(bulk), schema, cluster);
   facts.reportNewEra = () => schedules.transactions.renewIdentity();
   return {
-    lease: await leasesIn(shared, { schema, leaseMs }, cluster, facts),
-    sessions: markSessions(contactsIn(contactTable(shared, schema), sessionsOf(cluster))),
+    lease: await leasesIn(urgent, { schema, leaseMs }, cluster, facts),
+    sessions: markSessions(contactsIn(contactTable(urgent, schema), sessionsOf(cluster))),
     pubSub,
     schedules,
     records: new PostgresRecords(laneOf(bulk), schema, cluster),
