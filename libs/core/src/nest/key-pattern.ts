@@ -21,3 +21,8 @@ export function keyMatcher(pattern: string | undefined): (key: string) => boolea
     return true;
   };
 }
+
+/** The text with which each matching key begins. */
+export function prefixOf(pattern: string | undefined): string {
+  return pattern?.split('*', 1)[0] ?? '';
+}

@@ -49,8 +49,8 @@ export interface StoreProvider {
   lastWrite?(key: string): LastWrite | undefined;
   /** @internal The key has an empty value, and the real one of a cache may still be on its way (S14). */
   awaitsFill?(key: string): boolean;
-  /** All visible entries, unordered. */
-  entries(): IterableIterator<readonly [key: string, value: ApplicationValue]>;
+  /** All visible entries, or those whose keys have this prefix, unordered. */
+  entries(prefix?: string): IterableIterator<readonly [key: string, value: ApplicationValue]>;
   /**
    * Resolves when as many nodes hold the write as `ack` requires. Throws synchronously for an invalid
    * key or value. A write that has waited for a quorum calls `check` before it leaves, and fails if that throws.

@@ -352,8 +352,8 @@ export interface StoreMachine {
   readonly size: number;
   /** Estimated memory of all entries. */
   readonly bytes: number;
-  /** All visible entries in no particular order. May include entries that expire during the iteration. */
-  entries(): IterableIterator<readonly [key: string, entry: EntryView]>;
+  /** All visible entries, or those whose keys have this prefix, in no particular order. May include entries that expire during the iteration. */
+  entries(prefix?: string): IterableIterator<readonly [key: string, entry: EntryView]>;
   /** The current state. */
   status(): StoreStatus;
   /** What recent `keep` choices have dropped, latest first. */

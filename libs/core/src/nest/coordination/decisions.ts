@@ -15,6 +15,7 @@ import { LoopBudget } from '../loop-budget.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
 import { TextLogger } from '../text-logger.js';
+import { CallBudget } from './call-budget.js';
 
 /** An outcome that the leader has decided. */
 export type Decided = Extract<RegisterOutcome, { readonly type: 'done' | 'conflict' }>;
@@ -31,6 +32,7 @@ const CHECK_MS = 100;
 @Injectable()
 export class Decisions {
   readonly turn: LoopBudget;
+  readonly budget: CallBudget;
   private readonly logger = new TextLogger('Cluster');
   private readonly failing: FailingCalls;
   private calls: Calls = { open: 0 };
@@ -48,6 +50,7 @@ export class Decisions {
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.turn = new LoopBudget(runtime);
+    this.budget = new CallBudget(limits);
     this.failing = new FailingCalls('conditional writes and locks', warnings, runtime);
     node.register('decisions', {
       machine: embedded,

@@ -2,6 +2,7 @@
 import { ClusterError, scheduledRecord, type CronRecord, renewedRecord } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
+import type { CallBudget } from '../coordination/call-budget.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
@@ -35,6 +36,7 @@ export class ScheduleMaker {
     private readonly clock: ClusterClock,
     private readonly runtime: Runtime,
     private readonly options: ResolvedOptions,
+    private readonly budget: CallBudget,
   ) {
     this.bulk = new BulkCalls(writer.order, runtime, options.store.writesMax);
   }
@@ -47,14 +49,17 @@ export class ScheduleMaker {
     const transaction = readTransaction('crons.schedule()', options);
     const keepsFirst = readCondition(options);
     try {
-      const { key, change, creates, conclude } = this.prepareChange(
+      const { key, change, creates, dataBytes, conclude } = this.prepareChange(
         handler,
         schedule,
         keepsFirst,
         this.clock.now(),
       );
       const write = (): Promise<unknown> => this.writer.changeRecord(key, change, creates, transaction);
-      await (transaction ? write() : this.writer.admit(handler, schedule.name, write));
+      const call = (): Promise<unknown> =>
+        transaction ? write() : this.writer.admit(handler, schedule.name, write);
+      // A run that schedules itself again only continues its record. The data waits as text and inside its record.
+      await (creates ? this.budget.admit('schedule', 2 * dataBytes, call) : call());
       const isMade = conclude();
       return keepsFirst ? isMade : undefined;
     } catch (error) {

@@ -8,6 +8,8 @@ import { Overflow, WAITING_MAX, type Standing } from './overflow.js';
 
 /** Takes the events of one listener. */
 export interface Receiver<Event> {
+  /** It needs no event of the store whose key does not match this. */
+  readonly pattern?: string | undefined;
   deliver(event: Event): void;
   close(): void;
 }

@@ -364,6 +364,7 @@ export class HandlerExplorer implements HandlerInstances {
     }
     const queue = this.events.createQueue(type, handle, label);
     return this.events.attach(type, {
+      pattern,
       // Other events must not take the room of those that match.
       deliver: (event) => void (matches(event) && queue.deliver(event)),
       close: () => queue.close(),

@@ -54,6 +54,8 @@ export interface LockCounters {
 
 /** Maximum number of failed calls that are followed up. The locks of further ones end with their time to live. */
 const WITHDRAWN_MAX = 10_000;
+/** The memory of a call for each of its keys, in bytes. */
+const LEASE_BYTES = 4_096;
 /** Maximum duration of the last releases, in milliseconds. If all nodes stop, there is no leader for them. */
 const RELEASE_MS = 1_000;
 
@@ -245,9 +247,13 @@ export class ClusterLocks {
     act: (claim: LockClaim) => Promise<Result>,
   ): Promise<Result> {
     const { decisions } = this;
-    const result = decisions.track(() =>
-      act(new LockClaim(requestOf(key, options), decisions, this.handovers, this.lines, () => this.lost++)),
-    );
+    const result = decisions.track(() => {
+      const request = requestOf(key, options);
+      const bytes = request.keys.reduce((sum, { length }) => sum + LEASE_BYTES + length, 0);
+      return decisions.budget.admit(request.permits > 1 ? 'permit' : 'lock', bytes, () =>
+        act(new LockClaim(request, decisions, this.handovers, this.lines, () => this.lost++)),
+      );
+    });
     // A lock is never held back for a turn after it was found valid.
     return result.catch(() => decisions.turn.spend(result));
   }

@@ -118,7 +118,9 @@ export class ClusterRateLimiter {
   private async askForTurn(request: RateRequest, waitMs: number): Promise<number> {
     const { decisions, counts } = this;
     const since = decisions.runtime.mono();
-    const result = decisions.track(() => this.runCall(request, since + waitMs));
+    const result = decisions.track(() =>
+      decisions.budget.admit('turn', request.key.length, () => this.runCall(request, since + waitMs)),
+    );
     const retryAfterMs = await result.catch(() => undefined);
     if (retryAfterMs === 0) {
       counts.allowed++;

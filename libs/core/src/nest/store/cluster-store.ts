@@ -20,6 +20,8 @@ import type {
   StoreRevision,
   StoreRevisionOf,
 } from '../../ports/store-provider.js';
+import type { StoreValue } from '../../planes/index.js';
+import type { CallKind } from '../coordination/call-budget.js';
 import { checkFences } from '../leadership/current-work.js';
 import { traced } from '../tracing/traced.js';
 import type {
@@ -49,6 +51,12 @@ import { conditionFailed } from './conditional-store.js';
 import type { WithDurations } from '../../ports/duration-options.js';
 
 const SET_OPTIONS = ['ttl', 'ttlMs', 'keepTtl', 'ack', 'lifetime', 'if'];
+/** So many writes of this size as `store.writesMax` allows fit into any heap, so the frequent ones need no admission. In bytes. */
+const SMALL_BYTES = 256;
+/** Each caller of `update()` gets a decoded value of its own, which is about so many times as large as the encoded one. */
+const DECODED_FACTOR = 4;
+/** The entries of `ClusterLockStore`. */
+const LOCK_PREFIX = 'nestjs-lock:';
 
 /**
  * The replicated in-memory store of the cluster. Inject it anywhere. Reads are local and cost no message. A
@@ -61,7 +69,11 @@ export class ClusterStore extends ReadableStore {
   private readonly updates = new Updates(
     () => this.conditions,
     this.budget,
-    { wall: () => this.runtime.wall(), mono: () => this.runtime.mono() },
+    {
+      wall: () => this.runtime.wall(),
+      mono: () => this.runtime.mono(),
+      soon: (act) => this.runtime.soon(act),
+    },
     (key) => this.guessEntry(key),
   );
   private readonly durations = new MergedDurations();
@@ -109,15 +121,24 @@ export class ClusterStore extends ReadableStore {
       noteUnknown('store.set()', options, SET_OPTIONS);
       checkFences();
       const { keepTtl, ack = 'quorum', lifetime, if: expected } = (options ?? {}) as AnySetOptions;
-      if (keepTtl !== undefined && flagOption('keepTtl', keepTtl, false))
-        return this.writeKeepingTtl(key, value, { ...options, keepTtl: false });
+      if (keepTtl !== undefined && flagOption('keepTtl', keepTtl, false)) {
+        this.checkRoom('update', key);
+        const kept = this.budget.admit(key, value);
+        return this.admit('update', key, kept.byteLength, () =>
+          this.writeKeepingTtl(key, kept, { ...options, keepTtl: false }),
+        );
+      }
       if (hasCondition(options)) {
         if (lifetime !== undefined)
           throw new ClusterError(
             'CLUSTER_OPTIONS_INVALID',
             'an entry with a lifetime cannot have a condition',
           );
-        return this.writeIf(key, value, readTtl(options), checkedRevision(expected));
+        const [ttl, revision] = [readTtl(options), checkedRevision(expected)];
+        this.checkRoom('conditional', key);
+        const encoded = this.budget.admit(key, value);
+        const write = (): Promise<number> => this.writeIf(key, encoded, ttl, revision);
+        return this.admit('conditional', key, encoded.byteLength, write, revision === 'absent');
       }
       const provider = this.access.running();
       if (lifetime !== undefined) {
@@ -126,13 +147,19 @@ export class ClusterStore extends ReadableStore {
         return Promise.resolve(this.keySpace.ephemeral.set(key, value, isStored, options));
       }
       this.checkOrdinary(key);
+      if (ack !== 'local') this.checkRoom(undefined, key);
       const stored = this.budget.admit(key, value);
       const ttlMs = readTtl(options);
       const level = checked(ack);
       const writes = this.writes.current;
-      if (this.access.mustDeferWrite(!writes.writesWithoutCopy))
-        return this.defer(() => writes.write(provider, key, this.budget.admit(key, stored), ttlMs, level));
-      return writes.write(provider, key, stored, ttlMs, level);
+      const mustDefer = this.access.mustDeferWrite(!writes.writesWithoutCopy);
+      if (!mustDefer && (level === 'local' || stored.byteLength <= SMALL_BYTES) && writes.storesAtOnce(key))
+        return writes.write(provider, key, stored, ttlMs, level);
+      return this.admit(this.budget.kindOf(key), key, stored.byteLength, () =>
+        mustDefer
+          ? this.defer(() => writes.write(provider, key, this.budget.admit(key, stored), ttlMs, level))
+          : writes.write(provider, key, stored, ttlMs, level),
+      );
     } catch (error) {
       return Promise.reject(error);
     }
@@ -153,21 +180,29 @@ export class ClusterStore extends ReadableStore {
       if (hasCondition(options)) {
         const expected = checkedRevision(options.if);
         return traced('store delete', {}, () =>
-          this.decide(key, () => this.conditions.delete(key, expected)),
+          this.admit('conditional', key, 0, () =>
+            this.decide(key, () => this.conditions.delete(key, expected)),
+          ),
         );
       }
       if (this.keySpace.isEphemeral(key)) {
         this.ephemeralWrites++;
         return this.keySpace.ephemeral.delete(key);
       }
-      return this.inOrder(() => this.writes.current.delete(provider, key, checked(ack)));
+      const remove = (): Promise<boolean> =>
+        this.inOrder(() => this.writes.current.delete(provider, key, checked(ack)));
+      return ack === 'local' && this.writes.current.storesAtOnce(key)
+        ? remove()
+        : this.admit('delete', key, 0, remove);
     });
   }
 
   /** Asks the leader or the engine for the current value and its revision. This is slower than `get`, but never outdated. */
   read<Value = unknown>(key: string): Promise<StoreRevisionOf<Value>> {
     return this.turn.run(async () => {
-      const { value, revision } = await this.decide(key, () => this.conditions.current<Value>(key));
+      const { value, revision } = await this.admit('read', key, this.measureCopy(key), () =>
+        this.decide(key, () => this.conditions.current<Value>(key)),
+      );
       return { value, revision };
     });
   }
@@ -194,7 +229,9 @@ export class ClusterStore extends ReadableStore {
       const ttlMs = readTtl(options);
       const expiry = { ttlMs, keepsTtl: flagOption('keepTtl', options.keepTtl, ttlMs === 0) };
       return traced('store update', {}, () =>
-        this.decide(key, () => this.updates.execute(key, fenced(change), expiry)),
+        this.admit('update', key, this.measureCopy(key), () =>
+          this.decide(key, () => this.updates.execute(key, fenced(change), expiry)),
+        ),
       );
     });
   }
@@ -205,12 +242,14 @@ export class ClusterStore extends ReadableStore {
     change: (value: unknown) => Value | undefined,
     ttlOf: (value: Value) => number,
   ): Promise<boolean> {
-    const result = this.decide(key, () =>
-      this.updates.execute<unknown>(
-        key,
-        (value) => change(value) ?? UNCHANGED,
-        { ttlMs: 0, keepsTtl: false },
-        (value) => ttlOf(value as Value),
+    const result = this.admit(this.budget.kindOf(key), key, 0, () =>
+      this.decide(key, () =>
+        this.updates.execute<unknown>(
+          key,
+          (value) => change(value) ?? UNCHANGED,
+          { ttlMs: 0, keepsTtl: false },
+          (value) => ttlOf(value as Value),
+        ),
       ),
     );
     return (await this.turn.spend(result)) !== UNCHANGED;
@@ -341,14 +380,17 @@ export class ClusterStore extends ReadableStore {
   }
 
   /** The copy of this node may lack the last expiry, so it counts only where no leader can be asked. */
-  private async writeKeepingTtl(key: string, value: unknown, options: AnySetOptions): Promise<number | void> {
+  private async writeKeepingTtl(
+    key: string,
+    stored: StoreValue,
+    options: AnySetOptions,
+  ): Promise<number | void> {
     if (options.lifetime !== undefined)
       throw new ClusterError(
         'CLUSTER_OPTIONS_INVALID',
         'an entry with a lifetime has no ttl to keep; remove keepTtl',
       );
     const ttlMs = readTtl(options);
-    const stored = this.budget.admit(key, value);
     if (hasCondition(options)) {
       const expected = checkedRevision(options.if);
       const entry = await this.decide(key, () => this.conditions.current(key));
@@ -370,10 +412,36 @@ export class ClusterStore extends ReadableStore {
     return this.write(key, stored, { ...options, ttl: leftMs || undefined, ttlMs: undefined });
   }
 
-  private writeIf(key: string, value: unknown, ttlMs: number, expected: StoreRevision): Promise<number> {
+  private writeIf(key: string, value: StoreValue, ttlMs: number, expected: StoreRevision): Promise<number> {
     return traced('store set', {}, () =>
       this.decide(key, () => this.conditions.write(key, this.budget.admit(key, value), ttlMs, expected)),
     );
+  }
+
+  /** Of the calls for a lock of `@nestjs/locks`, only the first can be refused: the others renew or release it. */
+  private admit<Result>(
+    kind: CallKind,
+    key: string,
+    valueBytes: number,
+    call: () => Promise<Result>,
+    creates = false,
+  ): Promise<Result> {
+    // The call refuses a key that is no text.
+    if (typeof key !== 'string') return call();
+    const { budget } = this.conditional.decisions;
+    if (!key.startsWith(LOCK_PREFIX)) return budget.admit(kind, key.length + valueBytes, call);
+    return creates ? budget.admit('lock', valueBytes, call) : call();
+  }
+
+  /** Without a kind, it is that of the key. */
+  private checkRoom(kind: CallKind | undefined, key: string): void {
+    const { budget } = this.conditional.decisions;
+    if (budget.hasRefused && typeof key === 'string' && !key.startsWith(LOCK_PREFIX))
+      budget.checkRoom(kind ?? this.budget.kindOf(key));
+  }
+
+  private measureCopy(key: string): number {
+    return typeof key === 'string' ? DECODED_FACTOR * (this.keySpace.read(key)?.byteLength ?? 0) : 0;
   }
 
   private decide<Result>(key: string, call: () => Promise<Result>): Promise<Result> {

@@ -1,6 +1,7 @@
 /** This node's copy of the conditional entries, and the operations on their registers (K1 to K3). */
 import { Inject, Injectable } from '@nestjs/common';
 import {
+  PrefixMap,
   STORE_DEFAULTS,
   type Condition,
   type Register,
@@ -33,7 +34,7 @@ export type ConditionalChange = ApplicationChange & { readonly replaced: Registe
 
 @Injectable()
 export class ConditionalEntries {
-  private readonly values = new Map<string, StoreValue>();
+  private readonly values = new PrefixMap<StoreValue>();
   /** Estimated memory of the entries. */
   bytes = 0;
   /** How long the writes and deletes of this node took. */
@@ -82,8 +83,8 @@ export class ConditionalEntries {
     return this.values.get(key);
   }
 
-  entries(): IterableIterator<readonly [string, StoreValue]> {
-    return this.values.entries();
+  entries(prefix?: string): IterableIterator<readonly [string, StoreValue]> {
+    return this.values.entries(prefix);
   }
 
   /** `at`: the time of the write by this node's wall clock, or a later one. `time` is the revision. */

@@ -1,7 +1,7 @@
 /**
  * Entries that end with the node that set them (`lifetime: 'node'`). Only the node itself can change its entries.
  */
-import { bySeniority, ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
+import { bySeniority, ClusterError, PrefixMap, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { checkKey, type EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
 import type { ApplicationChange, ApplicationValue, LastWrite } from '../../ports/store-provider.js';
 import type { StoreSetOptions } from './store-options.js';
@@ -16,7 +16,7 @@ export class EphemeralStoreEntries {
    * Entries by key, sorted by the uptime of their nodes, longest first. There are several only if nodes set a
    * key at the same time, or without a connection. Readers see the first, and the others are withdrawn by their nodes (K6).
    */
-  private readonly byKey = new Map<string, readonly SeenEntry[]>();
+  private readonly byKey = new PrefixMap<readonly SeenEntry[]>();
   private readonly space: EphemeralSpace;
   /** The changes that readers see. */
   readonly changes = new Subject<ApplicationChange>();
@@ -38,8 +38,9 @@ export class EphemeralStoreEntries {
     return this.byKey.get(key)?.[0]?.value;
   }
 
-  *entries(): IterableIterator<readonly [string, ApplicationValue]> {
-    for (const [key, [first]] of this.byKey) if (first !== undefined) yield [key, first.value];
+  *entries(prefix?: string): IterableIterator<readonly [string, ApplicationValue]> {
+    for (const [key, [first]] of this.byKey.entries(prefix))
+      if (first !== undefined) yield [key, first.value];
   }
 
   lastWrite(key: string): LastWrite | undefined {

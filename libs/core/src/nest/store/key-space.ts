@@ -94,9 +94,9 @@ export class KeySpace {
     return kind && this.entriesOf(kind)?.lastWrite?.(key);
   }
 
-  *entries(): IterableIterator<readonly [string, ApplicationValue]> {
+  *entries(prefix?: string): IterableIterator<readonly [string, ApplicationValue]> {
     for (const kind of KINDS)
-      for (const entry of this.entriesOf(kind)?.entries() ?? [])
+      for (const entry of this.entriesOf(kind)?.entries(prefix) ?? [])
         if (kind === KINDS[0] || this.owner(entry[0]) === kind) yield entry;
   }
 

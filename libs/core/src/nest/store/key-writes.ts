@@ -128,6 +128,10 @@ export class KeyWrites implements StoreWrites {
     });
   }
 
+  storesAtOnce(key: string): boolean {
+    return !this.isDecided(key);
+  }
+
   isConditional(key: string): boolean {
     return this.conditional.read(key) !== undefined;
   }

@@ -8,7 +8,7 @@ import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { STORE_RUNTIME } from '../tokens.js';
 import { LoopBudget } from '../loop-budget.js';
 import { ConditionalEntries } from './conditional-entries.js';
-import { keyMatcher } from '../key-pattern.js';
+import { keyMatcher, prefixOf } from '../key-pattern.js';
 import { KeySpace } from './key-space.js';
 import { ChosenWrites } from './chosen-writes.js';
 import { notReady, StoreAccess } from './store-access.js';
@@ -112,16 +112,14 @@ export abstract class ReadableStore {
     return this.keySpace.size;
   }
 
-  /** Keys that match the pattern, unordered. `*` matches any characters. */
+  /** Keys that match the pattern, unordered. `*` matches any characters. Only the keys that begin like the pattern are visited. */
   *keys(pattern?: string): IterableIterator<string> {
-    const matches = keyMatcher(pattern);
-    for (const [key] of this.all()) if (matches(key)) yield key;
+    for (const [key] of this.select(pattern)) yield key;
   }
 
   /** Pairs of key and copied value, unordered. */
   *entries<Value = unknown>(pattern?: string): IterableIterator<[key: string, value: Value]> {
-    const matches = keyMatcher(pattern);
-    for (const [key, value] of this.all()) if (matches(key)) yield [key, valueOf<Value>(value)];
+    for (const [key, value] of this.select(pattern)) yield [key, valueOf<Value>(value)];
   }
 
   /** Calls the function with a copy of each value and its key, unordered. */
@@ -192,9 +190,17 @@ export abstract class ReadableStore {
     return this.keySpace.read(key);
   }
 
-  private all(): IterableIterator<readonly [string, ApplicationValue]> {
+  private *select(pattern: string | undefined): IterableIterator<readonly [string, ApplicationValue]> {
+    const matches = keyMatcher(pattern);
+    if (pattern?.includes('*') === false) {
+      const value = this.lookup(pattern);
+      if (value !== undefined) yield [pattern, value];
+    } else for (const entry of this.all(prefixOf(pattern))) if (matches(entry[0])) yield entry;
+  }
+
+  private all(prefix?: string): IterableIterator<readonly [string, ApplicationValue]> {
     this.access.readable();
-    return this.keySpace.entries();
+    return this.keySpace.entries(prefix);
   }
 }
 

@@ -8,7 +8,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { Delivery } from '../events/delivery.js';
-import { keyMatcher } from '../key-pattern.js';
+import { PatternIndex } from '../pattern-index.js';
 import { StoreMissedEvent, type StoreDeletedEvent, type StoreWrittenEvent } from './store-event.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { OWN_EVENTS, RUNTIME } from '../tokens.js';
@@ -22,7 +22,8 @@ export type StoreEvent = StoreWrittenEvent | StoreDeletedEvent | StoreMissedEven
 export type StoreListener = (event: StoreEvent) => unknown;
 
 interface Group {
-  readonly matches: (key: string) => boolean;
+  /** Undefined for a single key. */
+  readonly unfile: (() => void) | undefined;
   readonly deliveries: Map<StoreListener, Delivery<StoreEvent>>;
 }
 
@@ -32,6 +33,7 @@ export class StoreSubscriptions {
   /** Subscriptions to a single key, by key. */
   private readonly exact = new Map<string, Group>();
   private readonly patterns = new Map<string, Group>();
+  private index = new PatternIndex<Group['deliveries']>();
   private count = 0;
 
   constructor(
@@ -47,7 +49,7 @@ export class StoreSubscriptions {
     if (typeof pattern !== 'string' || typeof listener !== 'function')
       throw new ClusterError('CLUSTER_OPTIONS_INVALID', 'subscribe takes a key or pattern, and a function');
     const groups = this.groupsFor(pattern);
-    const group = groups.get(pattern) ?? { matches: keyMatcher(pattern), deliveries: new Map() };
+    const group = groups.get(pattern) ?? this.createGroup(pattern);
     groups.set(pattern, group);
     if (group.deliveries.has(listener)) return;
     group.deliveries.set(listener, this.deliveryTo(pattern, listener));
@@ -60,7 +62,10 @@ export class StoreSubscriptions {
     group?.deliveries.get(listener)?.close();
     const wasThere = group?.deliveries.delete(listener) ?? false;
     if (wasThere) this.count--;
-    if (group?.deliveries.size === 0) groups.delete(pattern);
+    if (group?.deliveries.size === 0) {
+      group.unfile?.();
+      groups.delete(pattern);
+    }
     return wasThere;
   }
 
@@ -69,8 +74,8 @@ export class StoreSubscriptions {
     const exact = this.exact.get(key);
     if (exact === undefined && this.patterns.size === 0) return;
     const receivers: Delivery<StoreEvent>[] = exact === undefined ? [] : [...exact.deliveries.values()];
-    for (const { matches, deliveries } of this.patterns.values())
-      if (matches(key)) receivers.push(...deliveries.values());
+    if (this.patterns.size > 0)
+      for (const deliveries of this.index.find(key)) receivers.push(...deliveries.values());
     if (receivers.length === 0) return;
     const event = make();
     // All listeners receive the same object.
@@ -88,6 +93,7 @@ export class StoreSubscriptions {
     for (const delivery of this.all()) delivery.close();
     this.exact.clear();
     this.patterns.clear();
+    this.index = new PatternIndex();
     this.count = 0;
   }
 
@@ -95,6 +101,11 @@ export class StoreSubscriptions {
     return [...this.exact.values(), ...this.patterns.values()].flatMap(({ deliveries }) => [
       ...deliveries.values(),
     ]);
+  }
+
+  private createGroup(pattern: string): Group {
+    const deliveries: Group['deliveries'] = new Map();
+    return { deliveries, unfile: pattern.includes('*') ? this.index.add(pattern, deliveries) : undefined };
   }
 
   private groupsFor(pattern: string): Map<string, Group> {

@@ -13,6 +13,8 @@ export interface StoreWrites {
   /** Resolves with true if the key existed. */
   delete(store: StoreProvider, key: string, ack: AckLevel): Promise<boolean>;
   clear(store: StoreProvider, ack: AckLevel): Promise<void>;
+  /** Whether a write of this key goes into this node's copy at once, where the budget of the store counts it. */
+  storesAtOnce(key: string): boolean;
   /** Whether this entry has a revision. */
   isConditional(key: string): boolean;
   /** Whether an imported entry takes one of the leader's registers. */
@@ -39,6 +41,7 @@ export function createEngineWrites(conditions: ConditionalStore): StoreWrites {
     write: (store, key, value, ttlMs, ack) => store.write(key, value, ttlMs, ack),
     delete: (store, key, ack) => store.delete(key, ack),
     clear: (store, ack) => store.clear(ack),
+    storesAtOnce: () => false,
     isConditional: () => true,
     needsRegister: () => false,
     restore: (_store, { key, value, ttlMs }, expected) => conditions.write(key, value, ttlMs, expected),

@@ -4,10 +4,11 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import { ClusterError, REGISTER_DEFAULTS, TransientMap } from '@nest-cluster/protocol';
-import type { StoreValue } from '../../planes/index.js';
+import { StoreValue } from '../../planes/index.js';
+import { yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ConditionalStore, CurrentEntry } from '../../ports/store-provider.js';
-import { synchronous } from '../../ports/unknown-value.js';
+import { isObject, synchronous } from '../../ports/unknown-value.js';
 import { isConditionFailure } from './conditional-store.js';
 import type { StoreBudget } from './store-budget.js';
 import { remainingTtl, type Expiry } from './kept-ttl.js';
@@ -19,6 +20,10 @@ const ATTEMPTS_MAX = 100;
 const CONTENTION_MS = 60_000;
 /** Number of attempts before a node asks for a turn. The node of the leader would always be faster than the others. */
 const ATTEMPTS_WITHOUT_TURN = 3;
+/** The functions run for so long in one turn of the event loop (S18), in milliseconds. */
+const SLICE_MS = 20;
+/** Those of one write may take so long, which is well within a node's turn. The other calls wait for the next write. In milliseconds. */
+const WRITE_MS = 400;
 
 /** A function returns this to leave the entry as it is. */
 export const UNCHANGED = Symbol('unchanged');
@@ -41,7 +46,7 @@ interface Applied {
   readonly ttlMs: number;
   /** Number of functions that have succeeded. */
   readonly changes: number;
-  /** Functions that settle the calls. */
+  /** Functions that settle the first calls of the batch. */
   readonly settles: readonly (() => void)[];
 }
 
@@ -55,7 +60,7 @@ export class Updates {
   constructor(
     private readonly store: () => Pick<ConditionalStore, 'current' | 'write' | 'takeTurn' | 'readCopy'>,
     private readonly budget: Pick<StoreBudget, 'admit' | 'limits'>,
-    private readonly clocks: Pick<Runtime, 'wall' | 'mono'>,
+    private readonly clocks: Pick<Runtime, 'wall' | 'mono' | 'soon'>,
     /** This node's copy of an entry whose functions can bear an outdated value. It saves the read of the first attempt. */
     private readonly guess?: (key: string) => CurrentEntry<unknown> | undefined,
   ) {}
@@ -98,7 +103,11 @@ export class Updates {
     for (let batch = this.waiting.get(key) ?? []; batch.length > 0; batch = this.waiting.get(key) ?? []) {
       this.waiting.set(key, []);
       try {
-        for (const settle of await this.write(key, batch)) settle();
+        const settles = await this.write(key, batch);
+        for (const settle of settles) settle();
+        if (settles.length === batch.length) continue;
+        this.waiting.set(key, batch.slice(settles.length).concat(this.waiting.get(key) ?? []));
+        await yieldToLoop(this.clocks);
       } catch (error) {
         for (const { reject } of batch) reject(error);
       }
@@ -106,7 +115,7 @@ export class Updates {
     this.waiting.delete(key);
   }
 
-  /** Resolves with functions that settle the calls. */
+  /** Resolves with functions that settle the first calls of the batch. */
   private async write(key: string, batch: Update[]): Promise<readonly (() => void)[]> {
     const store = this.store();
     let endTurn: (() => void) | undefined;
@@ -120,10 +129,10 @@ export class Updates {
         if (isNewTurn) batch.push(...(this.waiting.get(key)?.splice(0) ?? []));
         const copy = isNewTurn ? store.readCopy?.(key) : undefined;
         const guessed = copy ?? (attempt === 1 ? this.guess?.(key) : undefined);
-        let applied = guessed && this.apply(key, batch, guessed);
+        let applied = guessed && (await this.apply(key, batch, guessed));
         // Only the condition of a write proves that the copy was current.
         const entry = guessed && applied?.last ? guessed : await store.current(key);
-        if (applied === undefined || entry !== guessed) applied = this.apply(key, batch, entry);
+        if (applied === undefined || entry !== guessed) applied = await this.apply(key, batch, entry);
         const { last, ttlMs, changes, settles } = applied;
         if (last === undefined) return settles;
         try {
@@ -155,31 +164,55 @@ export class Updates {
       );
   }
 
-  /** Calls the functions one after the other. One that fails changes nothing. `last`: undefined if all failed. */
-  private apply(key: string, batch: readonly Update[], entry: CurrentEntry<unknown>): Applied {
+  /** Calls the functions one after the other, until their time is over. One that fails changes nothing. `last`: undefined if all failed. */
+  private async apply(key: string, batch: readonly Update[], entry: CurrentEntry<unknown>): Promise<Applied> {
     let last: StoreValue | undefined;
     // Undefined while the key is missing.
     let ttlMs = remainingTtl(entry, this.clocks.wall());
     let changes = 0;
-    const settles = batch.map((update) => {
+    let keepsExpiry = Boolean(ttlMs);
+    // A function may change its argument and then throw, so the next one needs a copy of its own.
+    const first =
+      batch.length > 1 && isObject(entry.value) ? StoreValue.of(entry.value, Infinity) : undefined;
+    let isTouched = false;
+    const readFirst = (): unknown => {
+      const value = isTouched && first !== undefined ? first.copy() : entry.value;
+      isTouched = true;
+      return value;
+    };
+    const run = (update: Update): (() => void) => {
       const { resolve, reject } = update;
       try {
         // The leader deletes an expired entry a moment later.
-        const value = update.keepsTtl && ttlMs === undefined ? undefined : entry.value;
+        const value = last ? last.copy() : update.keepsTtl && ttlMs === undefined ? undefined : readFirst();
         const next = synchronous(
-          update.context.runInAsyncScope(update.change, undefined, last === undefined ? value : last.copy()),
+          update.context.runInAsyncScope(update.change, undefined, value),
           'the function of update()',
         );
         if (next === undefined && ttlMs !== undefined) throw returnedNothing(key);
         if (next === UNCHANGED || next === undefined) return () => resolve(next);
         last = this.budget.admit(key, next);
         ttlMs = update.keepsTtl ? (ttlMs ?? update.ttlMs) : (update.ttlOf?.(next) ?? update.ttlMs);
+        keepsExpiry &&= update.keepsTtl;
         changes++;
         return () => resolve(next);
       } catch (error) {
         return () => reject(error);
       }
-    });
+    };
+    const settles: (() => void)[] = [];
+    const since = this.clocks.mono();
+    let sliceAt = since;
+    for (const update of batch) {
+      const now = settles.length === 0 ? since : this.clocks.mono();
+      if (now - since >= WRITE_MS) break;
+      if (now - sliceAt >= SLICE_MS) {
+        await yieldToLoop(this.clocks);
+        sliceAt = this.clocks.mono();
+      }
+      settles.push(run(update));
+    }
+    if (keepsExpiry && sliceAt !== since) ttlMs = remainingTtl(entry, this.clocks.wall()) ?? 1;
     return { last, ttlMs: ttlMs ?? 0, changes, settles };
   }
 }

@@ -21,6 +21,8 @@ import type { Leadership } from '../leadership/leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
 import type { TermEvent } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
+import type { ApplicationChange } from '../../ports/store-provider.js';
+import { PatternIndex } from '../pattern-index.js';
 import { ChangeReporter } from '../store/change-reporter.js';
 import { StoreAccess } from '../store/store-access.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
@@ -41,6 +43,8 @@ const LABEL = 'the leader-only listeners';
 @Injectable()
 export class Listeners {
   /** By a name that is the same on all nodes. */
+  /** The listeners that follow the store. */
+  private readonly byPattern = new PatternIndex<Listener>();
   private readonly byName = new Map<string, Listener>();
   private readonly followed = new Set<string>();
   private readonly parts: ExchangeParts;
@@ -84,10 +88,9 @@ export class Listeners {
     if (!isLeaderOnly(method) || isOwnEvent(type) || (!isShared && otherwiseOf(method))) return undefined;
     const listener = this.findListener(handler);
     listener.handlers.push(handler);
+    if (type === '*' || WRITES.includes(type)) this.byPattern.add(handler.pattern, listener);
     if (type === '*' || WRITES.includes(type))
-      this.followOnce('store', () =>
-        this.changes.followChanges((change) => this.share(this.subjects.describeWrite(change))),
-      );
+      this.followOnce('store', () => this.changes.followChanges((change) => this.shareWrite(change)));
     for (const each of PAIRS.filter((pair) => type === '*' || pair.includes(type)).flat())
       this.followOnce(each, () =>
         this.events.subscribe(each, (event) => this.share(this.subjects.describeEvent(event)), LABEL),
@@ -113,10 +116,18 @@ export class Listeners {
     if (this.followed.size < this.followed.add(source).size) follow();
   }
 
+  private shareWrite(change: ApplicationChange): void {
+    const listeners = this.byPattern.find(change.key);
+    if (listeners.length > 0) this.share(this.subjects.describeWrite(change), new Set(listeners));
+  }
+
   /** A node that leaves sees all other nodes and their entries go. */
-  private share(change: SharedChange | undefined): void {
+  private share(
+    change: SharedChange | undefined,
+    listeners: Iterable<Listener> = this.byName.values(),
+  ): void {
     if (change === undefined || this.node.state === 'leaving' || this.node.state === 'left') return;
-    for (const listener of this.byName.values()) listener.takeChange(change);
+    for (const listener of listeners) listener.takeChange(change);
   }
 
   /** The decorators of one method share a backlog, so that it gets the write and the delete of a key in their order. */

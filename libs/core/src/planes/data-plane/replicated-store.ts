@@ -159,8 +159,8 @@ export class ReplicatedStore implements StoreProvider {
     return this.fills?.awaitsFill(key) ?? false;
   }
 
-  *entries(): IterableIterator<readonly [string, ApplicationValue]> {
-    for (const [key, { value, expiresAt }] of this.current?.machine.entries() ?? []) {
+  *entries(prefix?: string): IterableIterator<readonly [string, ApplicationValue]> {
+    for (const [key, { value, expiresAt }] of this.current?.machine.entries(prefix) ?? []) {
       if (expiresAt !== 0 && expiresAt <= this.runtime.wall()) continue;
       yield [key, applicationValue(value)];
     }

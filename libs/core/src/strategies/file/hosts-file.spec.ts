@@ -28,6 +28,13 @@ describe('hostsFile', () => {
     expect([...(await read())].sort()).toEqual(['10.0.0.1:1', '[fd00::2]:3', 'host:45893']);
   });
 
+  it('reads a file of 1 MiB, and refuses a larger one', async () => {
+    writeFileSync(path, 'host:1'.padEnd(2 ** 20));
+    expect(await read()).toEqual(['host:1']);
+    writeFileSync(path, 'host:1'.padEnd(2 ** 20 + 1));
+    await expect(read()).rejects.toThrow(/nodes is larger than 1 MiB/);
+  });
+
   it('finds no nodes if the JSON array is empty', async () => {
     writeFileSync(path, ' [ ]\n');
     expect(await read()).toEqual([]);

@@ -5,7 +5,9 @@
  * Failures: if the file is missing, empty or invalid, `discover` rejects, and the contact points of the last valid file
  * stay in use (D3). One invalid entry makes the file invalid, because it may be half written.
  */
-import { readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
 import type {
   ClusterStrategy,
   ContactPoint,
@@ -24,6 +26,9 @@ export interface HostsFileOptions {
   /** Path of the file. `CLUSTER_HOSTS_FILE`, no default. */
   readonly path?: string;
 }
+
+/** Enough for ten thousand addresses. */
+const FILE_BYTES_MAX = 1_024 * 1_024;
 
 /** Start of a JSON array. A plain list can start with the bracket of an IPv6 address. */
 const JSON_ARRAY = /^\s*\[\s*(?:["{\]]|$)/;
@@ -53,7 +58,7 @@ class HostsFileStrategy implements ClusterStrategy {
   }
 
   async discover(signal: AbortSignal): Promise<readonly ContactPoint[]> {
-    const text = textOf(await readFile(this.path, { signal }), this.path);
+    const text = textOf(await readBounded(this.path, signal), this.path);
     return entriesOf(text, this.path).map((entry) => {
       const found = typeof entry === 'string' ? parseContactPoint(entry, this.ownPort) : undefined;
       if (found === undefined)
@@ -61,6 +66,15 @@ class HostsFileStrategy implements ClusterStrategy {
       return contactPoint(found.host, found.port);
     });
   }
+}
+
+/** A device or a growing file has more bytes than its size says, so the read has the limit too. */
+async function readBounded(path: string, signal: AbortSignal): Promise<Uint8Array> {
+  if ((await stat(path)).size <= FILE_BYTES_MAX) {
+    const bytes = await buffer(createReadStream(path, { signal, end: FILE_BYTES_MAX }));
+    if (bytes.length <= FILE_BYTES_MAX) return bytes;
+  }
+  throw new Error(`${path} is larger than 1 MiB, so it is no list of hosts`);
 }
 
 function textOf(bytes: Uint8Array, path: string): string {

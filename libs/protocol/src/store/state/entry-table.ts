@@ -12,7 +12,8 @@ import {
   type Write,
 } from './entry.js';
 import type { ChangedKeys } from './changed-keys.js';
-import { KeyMap } from './key-map.js';
+import { KeyRanges } from '../../key-ranges.js';
+import { KeyMap, bucketOf } from './key-map.js';
 import type { VersionVector } from './version-vector.js';
 
 /**
@@ -38,6 +39,7 @@ interface Page {
 
 export class EntryTable {
   private readonly slots = new KeyMap<number>();
+  private readonly ranges = new KeyRanges();
   private readonly pages: Page[] = [];
   /** The siblings of entries that have several. */
   private readonly several = new Map<number, readonly Sibling[]>();
@@ -92,6 +94,7 @@ export class EntryTable {
     const slot = this.free.pop() ?? this.used++;
     if (slot >>> PAGE_BITS === this.pages.length) this.pages.push(newPage());
     this.slots.add(bucket, key, slot);
+    this.ranges.add(key);
     this.bytes += storedBytes(key, 0);
     (this.pages[slot >>> PAGE_BITS] as Page).keys[slot & (PAGE - 1)] = key;
     this.write(slot, shown, origin, siblings);
@@ -120,6 +123,7 @@ export class EntryTable {
     this.several.delete(slot);
     const page = this.pages[slot >>> PAGE_BITS] as Page;
     const at = slot & (PAGE - 1);
+    this.ranges.delete(page.keys[at] ?? key);
     page.keys[at] = undefined;
     page.values[at] = undefined;
     page.fields[at * FIELDS + COUNTER] = 0;
@@ -145,6 +149,14 @@ export class EntryTable {
   /** Like the iterator of a `Map`: it may return entries that are added meanwhile, and skips deleted ones. */
   *[Symbol.iterator](): IterableIterator<readonly [string, Entry]> {
     for (const [key, slot] of this.slots) yield [key, this.read(slot)];
+  }
+
+  /** Like the iterator, for the keys with this prefix. */
+  *startingWith(prefix: string): IterableIterator<readonly [string, Entry]> {
+    for (const key of this.ranges.list(prefix)) {
+      const entry = this.getIn(bucketOf(key), key);
+      if (entry !== undefined) yield [key, entry];
+    }
   }
 
   conflicts(): Iterable<readonly Sibling[]> {

@@ -202,9 +202,9 @@ export class MirrorStore implements StoreProvider {
     return isGone ? undefined : entry.value;
   }
 
-  *entries(): IterableIterator<readonly [string, ApplicationValue]> {
+  *entries(prefix?: string): IterableIterator<readonly [string, ApplicationValue]> {
     const now = this.expiredUpTo();
-    for (const [key, { value, expiresAt }] of this.running?.mirror.all() ?? [])
+    for (const [key, { value, expiresAt }] of this.running?.mirror.all(prefix) ?? [])
       if (expiresAt === 0 || expiresAt > now) yield [key, value];
   }
 

@@ -5,7 +5,7 @@
 import type { ApplicationChange } from '../../../ports/store-provider.js';
 import type { StoreEngineChange } from '../../../ports/store-engine.js';
 import { entryOf, UnreadableValue, type MirroredEntry } from './entry-record.js';
-import { Expiry, storedBytes } from '@nest-cluster/protocol';
+import { Expiry, PrefixMap, storedBytes } from '@nest-cluster/protocol';
 
 /**
  * A deletion this long before the expiry of an entry counts as its expiry, because the node that deleted it may have
@@ -32,7 +32,7 @@ export class Mirror {
   history = 0;
   /** Estimated memory of the entries. */
   bytes = 0;
-  private readonly entries = new Map<string, MirroredEntry>();
+  private readonly entries = new PrefixMap<MirroredEntry>();
   private readonly expiring = new Expiry((key, at) => this.entries.get(key)?.expiresAt === at);
   /** Expired entries that the system still has, with the time from which this node deletes them. */
   private readonly overdue = new Map<string, Overdue>();
@@ -55,8 +55,8 @@ export class Mirror {
     return this.entries.get(key);
   }
 
-  all(): IterableIterator<[string, MirroredEntry]> {
-    return this.entries.entries();
+  all(prefix?: string): IterableIterator<[string, MirroredEntry]> {
+    return this.entries.entries(prefix);
   }
 
   /** Takes one change. */

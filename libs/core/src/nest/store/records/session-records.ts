@@ -228,7 +228,8 @@ export class SessionRecords {
   }
 
   private runCall<Result>(call: () => Promise<Result>): Promise<Result> {
-    return this.decisions.turn.spend(this.decisions.track(call));
+    const { decisions } = this;
+    return decisions.turn.run(async () => decisions.budget.admit('session', 0, () => decisions.track(call)));
   }
 
   private async checkPermission(): Promise<void> {
