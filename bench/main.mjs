@@ -84,7 +84,7 @@ const COLUMNS = [50, 26, 44, 17, 7];
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
-  --only <pattern>   only these rows of recovery, runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, application and calls;
+  --only <pattern>   only these rows of recovery, runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, limits, application and calls;
                      for leader: mesh, PostgreSQL or Redis; for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
   --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, sharing, distant and redlock

@@ -1,7 +1,8 @@
-// Fills three small nodes until they refuse, and measures how the calls that walk the whole store grow.
+// Floods and fills three small nodes until they refuse, and measures how calls grow with the store.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { benchFloods } from './floods.mjs';
 import { clusterEnv, inSync, Processes, until } from '../processes.mjs';
 
 const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
@@ -15,14 +16,18 @@ const FILLS = [
   { kind: 'throttled clients', count: 60_000, lanes: 64 },
 ];
 
-export async function benchLimits({ quick }, row) {
-  for (const fill of FILLS) await Processes.using((processes) => benchFill(processes, fill, row));
+export async function benchLimits(options, row) {
+  const { quick, only } = options;
+  await benchFloods(options, row);
+  for (const fill of FILLS.filter(({ kind }) => only.test(kind)))
+    await Processes.using((processes) => benchFill(processes, fill, row));
   const calls = await Processes.using(async (processes) =>
     (await processes.start(NODE, clusterEnv(1))).ask('calls'),
   );
   const show = ({ ms, turnMs }) => `${Math.round(ms)} ms, turn ${Math.round(turnMs)} ms`;
   const count = quick ? 10_000 : 100_000;
-  for (const call of calls) {
+  if (only.test('ten keys by their prefix')) await benchPrefix(count, row);
+  for (const call of calls.filter((name) => only.test(name))) {
     const [small, large] = [await measure(call, count), await measure(call, 10 * count)];
     row(`${call}, 10 x keys`, {
       figure: show(large),
@@ -33,12 +38,29 @@ export async function benchLimits({ quick }, row) {
   }
 }
 
+async function benchPrefix(count, row) {
+  const list = (size) => withKeys(size, (node) => node.ask('listTen'));
+  const [small, large] = [await list(count), await list(10 * count)];
+  const show = ({ micros, entryBytes, writeMicros }) =>
+    `${micros.toFixed(0)} µs; entry ${entryBytes.toFixed(0)} B, write ${writeMicros.toFixed(1)} µs`;
+  row('ten keys by their prefix, 10 x keys', {
+    figure: show(large),
+    baseline: show(small),
+    ratio: large.micros / small.micros,
+    atMost: 2,
+  });
+}
+
 function measure(call, count) {
+  return withKeys(count, (node) => node.ask('bulk', call));
+}
+
+function withKeys(count, act) {
   return Processes.using(async (processes) => {
     const node = await processes.start(NODE, { ...clusterEnv(1), CLUSTER_STORE_BYTES_MAX: '1Gi' });
     await inSync([node]);
     await node.ask('fill', { kind: 'keys', count, lanes: 64 });
-    return node.ask('bulk', call);
+    return act(node);
   });
 }
 

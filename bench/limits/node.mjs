@@ -63,7 +63,25 @@ const BULK = {
   'evicting all entries': () => new ClusterKeyv(store, { entriesMax: 1 }).set('last', 1),
 };
 
+function measureMemory() {
+  globalThis.gc();
+  return process.memoryUsage().heapUsed + process.memoryUsage().arrayBuffers;
+}
+let beforeFill;
+
 const ACTS = {
+  /** Also tells what each entry of the last fill has cost. */
+  async listTen() {
+    const writeMicros = ((cpuMs() - beforeFill.cpuMs) * 1_000) / store.size;
+    const entryBytes = (measureMemory() - beforeFill.bytes) / store.size;
+    for (let at = 0; at < 10; at++) await store.set(`order:${at}`, at);
+    const times = Array.from({ length: 21 }, () => {
+      const since = performance.now();
+      if ([...store.keys('order:*')].length !== 10) throw new Error('orders are missing');
+      return (performance.now() - since) * 1_000;
+    });
+    return { micros: times.sort((one, other) => one - other)[10], entryBytes, writeMicros };
+  },
   state: () => ({
     ...store.status,
     up: cluster.size.current,
@@ -75,6 +93,7 @@ const ACTS = {
   resetTurn: () => (turnMs = 0),
   lock: () => app.get(ClusterLocks).run('invoice', () => true),
   async fill({ kind, count, lanes }) {
+    beforeFill = { bytes: measureMemory(), cpuMs: cpuMs() };
     let next = 0;
     const lane = async () => {
       while (next < count) await WRITES[kind](`${process.pid}:${next++}`);
