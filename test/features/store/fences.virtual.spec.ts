@@ -97,6 +97,34 @@ describe.each(BACKENDS)('X8 on the %s', (backend) => {
       { 'it is not fenced': mutant },
     );
 
+  it.each([
+    ['locked', 'CLUSTER_LOCK_LOST'],
+    ['led', 'CLUSTER_NOT_LEADER'],
+  ] as const)(
+    'fences the other branches of %s() after it has failed, but not its next call',
+    async (method, code) => {
+      const { cluster, node, store } = await start();
+      const work = node.get(Work);
+      const write = () => store.set('key', 1);
+      const left: Promise<unknown>[] = [];
+      const call = work[method](() => {
+        left.push(
+          after(70_000, write),
+          after(80_000, () => work.locked(write)),
+        );
+        return Promise.all([after(60_000, write), ...left]);
+      });
+      const outcome = outcomeOf(call);
+      await cluster.advance(100);
+      await interrupt(node);
+      expect(await cluster.finish(Promise.all([outcome, ...left.map(outcomeOf)]))).toEqual([
+        code,
+        code,
+        'done',
+      ]);
+    },
+  );
+
   it('fences nested work by each of its locks', async () => {
     const { cluster, node, store } = await start();
     const locks = node.get(ClusterLocks);

@@ -74,7 +74,7 @@ export function callHeld<Result>(
   work: () => Result,
   owner: Abortable,
   again: Again,
-  finish: () => void,
+  finish: (hasFailed?: boolean) => void,
   unheard?: Unheard,
 ): Result {
   const returned = (value: unknown): unknown => {
@@ -83,11 +83,11 @@ export function callHeld<Result>(
       return value;
     }
     const { values, ended } = holdObservable(value, owner.signal, again, unheard);
-    void ended.then(finish);
+    void ended.then(() => finish());
     return values;
   };
   const threw = (error: unknown): never => {
-    finish();
+    finish(true);
     throw error;
   };
   try {

@@ -9,8 +9,20 @@ import { inCleanContext } from '../../ports/clean-context.js';
 
 /** Keeps a running call from overwriting the writes of its successor (X8). */
 export interface Fence {
-  /** Throws if a successor may have begun. Undefined once the call has ended, because what it leaves behind is not its work. */
+  /** Throws if a successor may have begun. Undefined once the call has finished, because what it leaves behind is not its work. */
   check: (() => void) | undefined;
+  isEnded?: boolean;
+}
+
+/** A call that fails after its loss was broken off. Its other branches, as under `Promise.all()`, still run, and stay fenced. */
+export function endFence(fence: Fence, hasFailed: boolean): void {
+  fence.isEnded = true;
+  try {
+    if (hasFailed) fence.check?.();
+    fence.check = undefined;
+  } catch {
+    // The call has its own error.
+  }
 }
 
 /** A tick that nobody repeats. */
@@ -108,8 +120,8 @@ function extend(
   works: Context['works'],
   tick: Tick | undefined,
 ): Context {
-  // A call that starts its own next call would otherwise collect fences without end.
-  const fences = outer?.fences.filter(({ check }) => check !== undefined) ?? [];
+  // A call may start its own next call, which must neither collect fences without end nor inherit a loss.
+  const fences = outer?.fences.filter(({ isEnded }) => !isEnded) ?? [];
   if (fence) fences.push(fence);
   const use = outer?.use ?? lastUse?.deref() ?? beginUse();
   return { works, fences, tick, use, onSignalUse: outer?.onSignalUse };

@@ -17,7 +17,7 @@ import type {
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { LoopBudget } from '../loop-budget.js';
-import { currentWork, noteSignalUse, runWork, takeTick, type Fence } from './current-work.js';
+import { currentWork, endFence, noteSignalUse, runWork, takeTick, type Fence } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms } from './leader-term.js';
@@ -267,8 +267,8 @@ export abstract class Leadership {
     // The method of a job is fenced only if it is leader-only itself.
     const fence = kind === 'run' ? undefined : this.createFence(piece.token, takeTick());
     if (isCall) this.calls++;
-    const finish = (): void => {
-      if (fence) fence.check = undefined;
+    const finish = (hasFailed = false): void => {
+      if (fence) endFence(fence, hasFailed);
       if (isCall) this.calls--;
       term.finish(piece);
     };

@@ -10,7 +10,7 @@ import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js'
 import { isRecord } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import { Decisions } from '../coordination/decisions.js';
-import { currentWork, runWork, type Fence } from '../leadership/current-work.js';
+import { currentWork, endFence, runWork, type Fence } from '../leadership/current-work.js';
 import { LocalNode } from '../node/local-node.js';
 import { StoreAccess } from '../store/store-access.js';
 import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from '../tokens.js';
@@ -158,10 +158,14 @@ export class ClusterLocks {
       const fence: Fence = { check: () => claim.checkHeld() };
       const result = runWork(this, lock, () => traced('lock hold', {}, () => work(lock)), fence);
       claim.work = result;
+      let hasFailed = true;
       try {
-        return await result;
+        const value = await result;
+        hasFailed = false;
+        return value;
       } finally {
-        claim.work = fence.check = undefined;
+        claim.work = undefined;
+        endFence(fence, hasFailed);
         await lock.release();
       }
     });

@@ -14,7 +14,7 @@ const CHOICES = `Choose one setup:
 - A fixed number of replicas that reach each other:
     CLUSTER_NAME=<name> CLUSTER_SIZE=3 CLUSTER_SECRET=<openssl rand -hex 32> CLUSTER_STRATEGY=dns CLUSTER_DNS_QUERY=<name with the address of each replica> CLUSTER_STORE_DIRECTORY=<volume>
 - A single replica, or processes on one machine. Only if each deploy stops the old container or machine before it starts the new one:
-    CLUSTER_SINGLE_HOST=true CLUSTER_STORE_DIRECTORY=<volume>`;
+    CLUSTER_SINGLE_HOST=true CLUSTER_STORE_DIRECTORY=<volume>, and for several processes CLUSTER_SIZE=<their number>`;
 
 /** Throws `CLUSTER_OPTIONS_INVALID` if each replica could do `work`, which names a part of the application that needs one leader. */
 export function checkSetup(options: ResolvedOptions, loaded: LoadedStrategy, work: string): void {

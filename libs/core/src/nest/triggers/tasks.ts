@@ -9,7 +9,7 @@ import type { ClusterEvents } from '../events/cluster-events.js';
 import type { Receiver } from '../events/delivery.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { runFenced } from '../leadership/current-work.js';
+import { endFence, runFenced } from '../leadership/current-work.js';
 import { Task, type TaskMethod, type TermEvent } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
@@ -105,14 +105,16 @@ export class Tasks {
     const name = electionOf(event);
     const election = name === undefined ? this.own : this.own.findElection(name);
     const fence = election?.createFence(event.token) ?? this.own.createFence(NO_TOKEN);
-    const end = (): void => void (fence.check = undefined);
-    let ended: Promise<void> | undefined;
+    const finish = (): undefined => void endFence(fence, false);
+    const fail = (error: unknown): never => {
+      endFence(fence, true);
+      throw error;
+    };
     try {
-      ended = runFenced(fence, () => endOf(act()));
-    } finally {
-      if (ended === undefined) end();
+      return runFenced(fence, () => endOf(act()))?.then(finish, fail) ?? finish();
+    } catch (error) {
+      return fail(error);
     }
-    return ended?.finally(end);
   }
 
   private connectLosses(type: Loss['type'], { matches, call, label }: EventHandler): () => void {

@@ -187,7 +187,7 @@ export class StoreBackup {
       await Promise.all([this.access.catchUp(), this.askLeader()]);
     } catch (error) {
       throw explained(
-        'nothing was exported, because this node may lack acknowledged writes. Ask another node, or pass ownCopy=true for the copy of this one',
+        'nothing was exported, because this node may lack acknowledged writes. Ask another node, or pass ownCopy=true for the copy of this one. While an engine with indexed schedules is down, that needs a prefix too',
         error,
         '. The cause: ',
       );
