@@ -111,7 +111,11 @@ export const FAULT_CAMPAIGNS: readonly Campaign[] = [
     options: '--deploys --minutes 1 --scenarios processesKilled,processesPaused',
     seeds: 30,
   },
-  { title: 'G1 to G9: nodes that talk only to an engine', options: '--engine --minutes 2', seeds: 60 },
+  {
+    title: 'G1 to G12 and L1: nodes that talk only to an engine',
+    options: '--engine --minutes 2',
+    seeds: 60,
+  },
 ];
 
 /** They take about as long as all others, so they have a long spec of their own. */

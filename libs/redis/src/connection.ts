@@ -107,6 +107,11 @@ export class RedisConnection {
     }
   }
 
+  /** For the `exit` event. Only `ioredis` writes a command before it returns. */
+  sendNow(script: string, keys: readonly string[], args: readonly string[]): void {
+    if (this.requests?.isUsable) this.requests.client.eval(script, keys, args).catch(() => undefined);
+  }
+
   close(): void {
     this.isClosed = true;
     const closed = new Error('the connection was closed');
@@ -136,7 +141,7 @@ class Session {
   /** Reject the calls that wait for a response. */
   private readonly waiting = new Set<(reason: unknown) => void>();
   private answers = 0;
-  private readonly client: OwnClient;
+  readonly client: OwnClient;
   private readonly cancelDeadline: Cancel;
 
   constructor(

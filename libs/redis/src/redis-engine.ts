@@ -5,6 +5,7 @@ import { RedisConnection, type RedisAccess } from './connection.js';
 import { keyOf } from './keys.js';
 import { RedisRecords } from './records/redis-records.js';
 import { RedisLeaseServer } from './redis-lease.js';
+import { redisLookout } from './redis-lookout.js';
 import { RedisRegistry } from './redis-registry.js';
 import { RedisSchedules } from './schedules/redis-schedules.js';
 import { resolveLease, type RedisLeaseOptions } from './settings.js';
@@ -48,10 +49,13 @@ async function connectCluster(
     members: new RedisStoreEngine(shared, keyOf(prefix, cluster, 'members'), 'members'),
     locks: new RedisStoreEngine(shared, keyOf(prefix, cluster, 'locks'), 'locks', store),
   };
+  const sessions = keyOf(prefix, cluster, 'sessions');
+  const packets = `${keyOf(prefix, cluster, 'packets', open.keySpace)}:`;
   return {
     lease: new RedisLeaseServer(shared, settings, cluster),
-    sessions: new RedisRegistry(shared, keyOf(prefix, cluster, 'sessions')),
-    pubSub: redisPubSub(shared, `${keyOf(prefix, cluster, 'packets', open.keySpace)}:`),
+    sessions: new RedisRegistry(shared, sessions),
+    pubSub: redisPubSub(shared, packets),
+    lookout: redisLookout(connection, { sessions, packets, lease: keyOf(prefix, cluster, 'lease') }),
     schedules: new RedisSchedules(shared, keyOf(prefix, cluster, 'schedules'), store),
     records: new RedisRecords(shared, keyOf(prefix, cluster, 'records')),
     space: (name) => spaces[name],

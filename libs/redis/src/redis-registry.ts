@@ -15,7 +15,7 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
  * A full server would evict a hash with an expiry, and all nodes would count as down. A hash of 0.2 and earlier has one, and the
  * user may not call `PERSIST`, so the hash is then written anew.
  */
-const PUT = `${NOW}
+export const PUT = `${NOW}
 if redis.call('PTTL', KEYS[1]) >= 0 then
   ${requireWrites(['HSET', 'KEYS[1]'])}
   local fields = redis.call('HGETALL', KEYS[1])
@@ -25,17 +25,19 @@ end
 local ttl = tonumber(ARGV[3])
 local isNew = redis.call('HSET', KEYS[1], ARGV[1], string.format('%.0f ', now + ttl) .. ARGV[2])
 if isNew == 1 then redis.pcall('PUBLISH', ARGV[4], '') end`;
-const LIST = `${NOW}
+/** `item` is a Lua expression for one entry of the result. */
+export const listScript = (item: string): string => `${NOW}
 local fields, entries = redis.call('HGETALL', KEYS[1]), {}
 for index = 1, #fields, 2 do
   local expiry, entry = string.match(fields[index + 1], '^(%d+) (.*)$')
   if expiry and tonumber(expiry) > now then
-    entries[#entries + 1] = entry
+    entries[#entries + 1] = ${item}
   else
     redis.call('HDEL', KEYS[1], fields[index])
   end
 end
 return entries`;
+const LIST = listScript('entry');
 const DELETE = `redis.call('HDEL', KEYS[1], ARGV[1])`;
 
 export class RedisRegistry implements ContactRegistry {

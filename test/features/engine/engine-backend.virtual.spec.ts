@@ -124,13 +124,15 @@ describe('a cluster on an engine', () => {
     expect([first.signal.aborted, second.token > first.token]).toEqual([true, true]);
   });
 
-  it('reports a node that is cut off, and shows its entries again when it returns (G5, B6)', async () => {
+  it('reports a node that is cut off, and shows its entries again when it returns (G5, G11, B6)', async () => {
     const [a, b, c] = await start();
     for (let index = 0; index < 100; index++) await c.store.set(`seat:${index}`, index, { lifetime: 'node' });
     await cluster.eventually('the entries arrive', () => a.store.size === 100);
     cluster.split([c.name], [a.name, b.name]);
     await cluster.eventually('it is down', () => a.cluster.node(c.name)?.status === 'down', 20_000);
-    expect([a.store.size, c.cluster.self.status]).toEqual([0, 'suspect']);
+    expect([a.store.size, c.cluster.self.status]).toEqual([100, 'up']);
+    await cluster.eventually('its entries end', () => a.store.size === 0, 20_000);
+    expect(c.cluster.self.status).toBe('suspect');
     cluster.heal();
     await cluster.eventually('the entries return', () => a.store.size === 100);
   });
@@ -178,6 +180,10 @@ describe('a cluster on an engine', () => {
       await publish(topic);
       await cluster.advance(ms);
       await publish(topic);
+      // The node must listen again before it is up. Otherwise it misses the report too, and hears only of a gap.
+      cluster.engine.fault = ({ part, type }) => ({
+        delayMs: part === 'members' && type === 'list' ? 2_000 : 0,
+      });
       cluster.heal();
       await allGreen();
       await cluster.advance(1_000);

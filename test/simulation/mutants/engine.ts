@@ -4,6 +4,7 @@ import type { Mutant } from './mutant.js';
 const options = ['--engine', '--nodes', '3', '--minutes', '1'];
 const short = { scenarios: ['shortProcess'], options: [...options, '--minutes', '0.3'], seedsMax: 60 };
 const busy = { scenarios: ['busyDay'], options: [...options, '--minutes', '0.3'], seedsMax: 10 };
+const recovery = (scenario: string) => ({ ...short, scenarios: [scenario] });
 
 export const ENGINE_MUTANTS: readonly Mutant[] = [
   {
@@ -112,7 +113,8 @@ export const ENGINE_MUTANTS: readonly Mutant[] = [
   },
   {
     fault: 'a node of an engine works beside a mesh',
-    breaks: ['G7'],
+    // Its election then reads the record of the mesh, and the node ceases to be ready.
+    breaks: ['G7', 'G6'],
     file: 'engine/fence.js',
     find: 'if (base?.excludesMesh)',
     replace: 'if (base)',
@@ -287,5 +289,72 @@ export const ENGINE_MUTANTS: readonly Mutant[] = [
     find: "kind === 'wake' ? this.urgent",
     replace: 'false ? this.urgent',
     ...busy,
+  },
+  {
+    fault: 'an early report counts as a will',
+    breaks: ['L1'],
+    file: 'engine/members/peers.js',
+    find: 'peer.isReportedEarly = true;',
+    replace:
+      'peer.isReportedEarly = true; this.wills.takeSessions(new Map([[`ended ${incarnation}`, 1]])); this.context.effects.push({ type: "freed" });',
+    ...recovery('earlyReport'),
+  },
+  {
+    fault: 'a late will releases the lease of the next leader',
+    breaks: ['L1'],
+    file: 'engine/members/wills.js',
+    find: 'this.freesWork(lease.holder.incarnation)',
+    replace: 'this.known.size > 0',
+    ...recovery('lateWill'),
+  },
+  {
+    fault: 'the second will of a minute hands the lead over',
+    breaks: ['G10'],
+    file: 'engine/members/wills.js',
+    find: 'leftMs > firstMs',
+    replace: 'false',
+    ...recovery('lastWill'),
+  },
+  {
+    fault: 'an early report deletes the claims of a node',
+    breaks: ['G11'],
+    file: 'engine/members/peer-pages.js',
+    find: '!this.isClaim(key)',
+    replace: 'true',
+    ...recovery('earlyReport'),
+  },
+  {
+    fault: 'a blocked node with a connection is reported early',
+    breaks: ['G6'],
+    file: 'engine/members/lookout.js',
+    find: 'if (mayBeConnected)',
+    replace: 'if (false)',
+    ...recovery('block'),
+  },
+  {
+    fault: 'a node is reported early right after an outage',
+    breaks: ['G6'],
+    file: 'engine/members/lookout.js',
+    find: 'return renewedAt >',
+    replace: 'return Infinity >=',
+    scenarios: ['outage'],
+    options,
+    seedsMax: 60,
+  },
+  {
+    fault: 'a cluster counts as new although a node watches its lease',
+    breaks: ['L1'],
+    file: 'engine/fence.js',
+    find: 'survey.solitudeMs >',
+    replace: 'Infinity >',
+    ...recovery('deletedLease'),
+  },
+  {
+    fault: 'a cluster counts as new although a node has a session',
+    breaks: ['L1'],
+    file: 'engine/fence.js',
+    find: 'survey?.sessions === 0',
+    replace: 'survey !== undefined',
+    ...recovery('deletedLease'),
   },
 ];

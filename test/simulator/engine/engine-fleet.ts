@@ -45,14 +45,21 @@ export class EngineFleet {
     return process;
   }
 
-  kill(process: EngineProcess): void {
+  kill(process: EngineProcess, closeMs?: number): void {
     this.stage.note(`${process.name} ends`);
     this.running = this.running.filter((other) => other !== process);
-    process.kill();
+    process.kill(closeMs);
+  }
+
+  /** As after an uncaught exception. */
+  exit(process: EngineProcess, closeMs?: number): void {
+    this.kill(process, closeMs);
+    for (const send of process.host.wills) send();
   }
 
   async stop(process: EngineProcess): Promise<void> {
     this.running = this.running.filter((other) => other !== process);
+    await process.election.stop();
     await process.node.flushMessages(5_000);
     await process.node.leave();
     this.kill(process);
@@ -75,9 +82,12 @@ export class EngineFleet {
   }
 
   private findFlaw(lastId: number): readonly [rule: string, what: string] | undefined {
-    for (const { name, node, seen, owed } of this.running) {
+    if (!this.running.some(({ election }) => election.leads)) return ['G1', 'no node leads'];
+    for (const { name, node, seen, owed, claims } of this.running) {
       if (node.view().state !== 'green') return ['G1', `${name} is not green: ${node.explainState()}`];
       if (seen.size > this.running.length) return ['G5', `${name} takes a process for up that has ended`];
+      if (claims.size !== this.running.length)
+        return ['B6', `${name} has the claims of ${claims.size} nodes`];
       for (const other of this.running) {
         if (!seen.has(other.id)) return ['M1', `${name} does not see ${other.name}`];
         if (!isDeepStrictEqual(seen.get(other.id), other.seen.get(other.id)))

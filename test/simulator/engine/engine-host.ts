@@ -11,6 +11,8 @@ export class EngineHost {
   readonly runtime: Runtime;
   readonly clock: HaltingClock;
   isDead = false;
+  /** What the process does in its `exit` event. */
+  readonly wills = new Set<() => void>();
   private readonly waiting: Job[] = [];
 
   constructor(
@@ -47,6 +49,10 @@ export class EngineHost {
       },
       soon: (act) => after(0.01, act),
       turnEnd: (act) => void after(0, act),
+      atExit: (act) => {
+        this.wills.add(act);
+        return () => void this.wills.delete(act);
+      },
     };
   }
 
@@ -57,12 +63,13 @@ export class EngineHost {
 
   /** Passes all results and callbacks through this process. `hasEras`: false for an engine like etcd. */
   wrapConnection(connection: EngineConnection, hasEras: boolean): EngineConnection {
-    const { lease, sessions, pubSub } = connection;
+    const { lease, sessions, pubSub, lookout } = connection;
     return {
       ...connection,
       lease: { ...lease, register: (name) => this.wrapCalls(lease.register(name), true) },
       sessions: this.wrapCalls(sessions, true),
       pubSub: this.wrapCalls(pubSub, true),
+      ...(lookout && { lookout: this.wrapCalls(lookout, true) }),
       space: (name) => this.wrapCalls(connection.space(name), hasEras),
     };
   }

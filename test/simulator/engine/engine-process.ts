@@ -2,6 +2,7 @@
 import { busParts, EngineLockTable, EngineNode } from '@nest-cluster/core/internal';
 import type { Address, Incarnation, NodeEvent, NodeName } from '@nest-cluster/protocol';
 import type { MemoryConnection } from '@nest-cluster/testing/internal';
+import { EngineElection } from './engine-election.js';
 import { EngineHost } from './engine-host.js';
 import type { EngineStage } from './engine-stage.js';
 
@@ -16,6 +17,9 @@ export class EngineProcess {
   readonly connection: MemoryConnection;
   readonly table: EngineLockTable;
   readonly node: EngineNode;
+  readonly election: EngineElection;
+  /** The nodes whose entry with `lifetime: 'node'` it sees. */
+  readonly claims = new Set<Incarnation>();
   /** The ephemeral entries of the nodes that it takes for up, including its own. */
   readonly seen = new Map<Incarnation, Map<string, unknown>>();
   /** By sender: the messages that have neither arrived nor been reported as lost. */
@@ -44,6 +48,13 @@ export class EngineProcess {
         this.seen.get(node.incarnation)?.delete(key) ||
         stage.violate('B6', `${name} loses an entry of ${node.name} that it did not have`),
     });
+    const claims = entries.space('store', {
+      written: ({ node }) => void this.claims.add(node.incarnation),
+      deleted: ({ node }) =>
+        this.claims.delete(node.incarnation) ||
+        stage.violate('B6', `${name} loses the claim of ${node.name} twice`),
+    });
+    claims.write('claim', name);
     this.node = new EngineNode(
       { name: name as NodeName, address: `${name}:0` as Address, priority: 0 },
       {
@@ -73,6 +84,7 @@ export class EngineProcess {
     this.seen.set(this.id, new Map());
     this.node.listeners = [{ event: (event) => this.checkEvent(event) }];
     this.node.start();
+    this.election = new EngineElection(this, stage, all);
   }
 
   get id(): Incarnation {
@@ -114,11 +126,11 @@ export class EngineProcess {
       );
   }
 
-  kill(): void {
+  /** Its last requests are still on their way for `closeMs`. */
+  kill(closeMs = 1_000): void {
     this.isExcused = true;
     this.host.isDead = true;
-    // Its last requests are still on their way.
-    this.stage.scheduler.in(1_000, () => void this.connection.close());
+    this.stage.scheduler.in(closeMs, () => void this.connection.close());
   }
 
   private createHandlers(entries: busParts.EphemeralEntries): busParts.TopicHandlers {

@@ -1,8 +1,10 @@
 /** One seed on an engine: scenarios, each followed by a recovery and a calm time in which nothing may fail. */
+import { Logger } from '@nestjs/common';
 import type { Report, RunOptions } from '../run.js';
 import { EngineFleet } from './engine-fleet.js';
 import { ENGINE_SCENARIOS, playMesh } from './engine-scenarios.js';
 import { EngineStage, type EngineBuild } from './engine-stage.js';
+import { checkFirstLeader } from './recovery-scenarios.js';
 
 /** After this time, the last resets have arrived, and the tickets of ended calls are gone, in milliseconds. */
 const SETTLE_MS = 6_000;
@@ -15,6 +17,8 @@ export async function runEngine(seed: number, build: EngineBuild, options: RunOp
   const unknown = names.find((name) => !Object.hasOwn(ENGINE_SCENARIOS, name));
   if (unknown !== undefined)
     throw new TypeError(`there is no scenario ${unknown}, only ${Object.keys(ENGINE_SCENARIOS).join(', ')}`);
+  // The elections log each failed request.
+  Logger.overrideLogger(false);
   const stage = new EngineStage(seed, build, options.print);
   const fleet = new EngineFleet(stage);
   const { nodes = stage.pick([1, 2, 3, 3, 4, 5, 11]) } = options;
@@ -25,7 +29,10 @@ export async function runEngine(seed: number, build: EngineBuild, options: RunOp
   };
   const play = async (): Promise<void> => {
     if (stage.random() < 0.2) await playMesh(fleet, startNodes);
-    else startNodes();
+    else {
+      startNodes();
+      await checkFirstLeader(fleet);
+    }
     for (await fleet.recover(); stage.now < minutes * 60_000; scenarios++) {
       await stage.sleep(SETTLE_MS);
       for (const process of fleet.running) process.isExcused = false;

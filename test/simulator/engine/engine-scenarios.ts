@@ -3,6 +3,7 @@ import type { LeaseRecord } from '@nest-cluster/protocol';
 import { busyDay } from './busy-day.js';
 import type { EngineFleet } from './engine-fleet.js';
 import { CLUSTER } from './engine-process.js';
+import { RECOVERY_SCENARIOS } from './recovery-scenarios.js';
 
 type Scenario = (fleet: EngineFleet) => Promise<void>;
 
@@ -223,6 +224,7 @@ export const ENGINE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   deafness,
   turmoil,
   busyDay,
+  ...RECOVERY_SCENARIOS,
 };
 
 /** A mesh holds the lease while the first nodes start. Its leaders hand over and crash, and then it stops (G7). */

@@ -22,6 +22,10 @@ export interface Membership extends Pick<
    * node stays up leaves it out.
    */
   mayBeBlocked?(incarnation: string): Promise<boolean>;
+  /** The node is shown as down, but may not know that and go on with its runs (G11). */
+  isReportedEarly?(incarnation: string): boolean;
+  /** The process has left its will (G10). */
+  hasEnded?(incarnation: string): boolean;
 }
 
 /** Carries messages between the nodes. */

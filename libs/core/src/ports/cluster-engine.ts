@@ -43,6 +43,26 @@ export interface PubSub {
   mayHaveListener?(channel: string, signal: AbortSignal): Promise<boolean>;
 }
 
+/** What lets the nodes notice the end of a process early. Each part only saves time. */
+export interface EngineLookout {
+  /** Like `list` of `sessions`, with the remaining time of each entry in milliseconds. */
+  listSessions(signal: AbortSignal): Promise<Map<string, number>>;
+  /** Like `mayHaveListener` of `pubSub`, but false only if the engine would certainly see a listener. */
+  mayBeConnected(channel: string, signal: AbortSignal): Promise<boolean>;
+  /**
+   * Returns for how many milliseconds the engine is known to have lost no write. Returns 0 if it cannot know that, or if any
+   * connection may watch the lease of the leader.
+   */
+  measureSolitude(signal: AbortSignal): Promise<number>;
+  /** Makes the listeners of the channel hear an empty text. */
+  sendAlert(channel: string, signal: AbortSignal): Promise<void>;
+  /**
+   * Returns a function for the `exit` event of the process. Before it returns, that function writes one request to an open socket, if it
+   * can. The request puts the entry into `sessions` under an id of its own, and then sends an alert.
+   */
+  prepareWill(entry: string, ttlMs: number, channel: string): Promise<() => void>;
+}
+
 /** The sets of entries of a cluster. No node follows `locks`, so its writes need not notify. */
 export type EngineSpaceName = 'store' | 'members' | 'locks';
 
@@ -62,6 +82,8 @@ export interface EngineConnection {
   readonly sessions: ContactRegistry;
   /** Carries the messages. An engine without publish and subscribe uses `EntryPubSub` of `@nest-cluster/core/engine`. */
   readonly pubSub: PubSub;
+  /** Optional. Without it, a crash is noticed when its lease and its session have ended, and a new cluster waits for a lease. */
+  readonly lookout?: EngineLookout;
   /** Optional. Without it, schedules stay entries of `store`, and the option `schedules` has no effect. */
   readonly schedules?: ScheduleIndex;
   /** Optional. Holds the web sessions, which are otherwise entries of `store`. */

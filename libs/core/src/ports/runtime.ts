@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import type { Instant } from '@nest-cluster/protocol';
 import { monotonicMs, readClocks, wallMs } from './clock.js';
 import { inCleanContext } from './clean-context.js';
+import { addWill } from './last-will.js';
 
 /** Longest delay of a Node timer, in milliseconds. A longer one fires at once. */
 export const TIMER_MAX_MS = 2 ** 31 - 1;
@@ -35,6 +36,8 @@ export interface Runtime {
   readonly soon: (act: () => void) => Cancel;
   /** Calls `act` once when the current callback has returned, before any other event. */
   readonly turnEnd: (act: () => void) => void;
+  /** Optional. Calls `act` when the process exits, after it has ceased to lead. Without it, a node leaves no last will. */
+  readonly atExit?: (act: () => void) => Cancel;
   /** Optional. Clocks that stand still move until this wait has ended, because a test may simply await it. */
   readonly passTimeFor?: (wait: Promise<unknown>) => void;
 }
@@ -65,6 +68,7 @@ export const NODE_RUNTIME: Runtime = {
     return () => clearImmediate(immediate);
   },
   turnEnd: (act) => inCleanContext(() => process.nextTick(act)),
+  atExit: addWill,
 };
 
 /** Jest, Vitest and Sinon mark their fake timers. Other fakes lack the mark of Node's own, which a tracer's wrapper keeps. */

@@ -19,6 +19,8 @@ export interface Database {
   /** Replaces the connections. Undefined, like `close`, if all of them belong to the application. */
   readonly reconnect?: () => void;
   readonly close?: () => void;
+  /** For the `exit` event: writes the statement to the open connections, and expects no answer. Undefined like `close`. */
+  readonly sendNow?: (sql: string, values: readonly string[]) => void;
   /** Undefined unless statements wait for each other. */
   readonly lane?: Lane;
 }
@@ -56,6 +58,7 @@ function ownSessions(open: OpenConnection): Database {
     channel: pool,
     reconnect: () => pool.reconnect(),
     close: () => pool.close(),
+    sendNow: (sql, values) => pool.sendNow(sql, values),
   };
 }
 

@@ -83,6 +83,12 @@ export class SessionPool implements Channel {
     await this.listener.listen(name, heard, signal);
   }
 
+  /** `pg` writes a statement before it returns, if the session is idle. All get it, because any of them may be broken. */
+  sendNow(sql: string, values: readonly string[]): void {
+    for (const session of [...this.idle, ...this.listening])
+      session.query(sql, values).catch(() => undefined);
+  }
+
   /** The server is silent or a standby. New connections may lead to the primary. */
   reconnect(): void {
     this.failedAt = monotonicMs();

@@ -6,7 +6,7 @@ import { Table } from '../client/table.js';
 import type { PostgresSettings } from '../settings.js';
 
 /** Maximum number of entries that are read (W5). */
-const ENTRIES_MAX = 4_096;
+export const ENTRIES_MAX = 4_096;
 const COLUMNS =
   'cluster text, id text, entry text not null, expires timestamptz not null, primary key (cluster, id)';
 

@@ -17,6 +17,7 @@ import { ScheduleTable } from '../schedules/schedule-table.js';
 import { PostgresRecords } from '../records/postgres-records.js';
 import { resolveEngine, type PostgresEngineOptions } from '../settings.js';
 import { EntryStore } from '../store/entry-store.js';
+import { postgresLookout } from './postgres-lookout.js';
 import { markSessions, PostgresPubSub, sessionsOf } from './postgres-pub-sub.js';
 import { provenChannel } from './proven-channel.js';
 
@@ -44,6 +45,7 @@ async function connectCluster(
     query: (sql, values, isPrepared) => database.query(sql, values, isPrepared),
     channel: direct?.channel ? provenChannel(direct.channel, database) : database.channel,
     reconnect: () => [database, direct].forEach((each) => each?.reconnect?.()),
+    sendNow: (sql, values) => [database, direct].forEach((each) => each?.sendNow?.(sql, values)),
   };
   const urgent: Database = { ...shared, ...(database.queryFirst && { query: database.queryFirst }) };
   const facts = new ServerFacts(shared);
@@ -57,16 +59,19 @@ async function connectCluster(
   const pubSub = new PostgresPubSub(laneOf(bulk), schema, cluster);
   const schedules = new ScheduleTable(laneOf(bulk), schema, cluster);
   facts.reportNewEra = () => schedules.transactions.renewIdentity();
+  const contacts = contactTable(urgent, schema);
+  // Aurora refuses the statement, which only shortens a wait.
+  const intactMs = async (signal: AbortSignal): Promise<number> =>
+    Number((await orAborted(shared.query(INTACT_MS).catch(ignoreRefusal), signal))?.[0]?.[0] ?? 0);
   return {
     lease: await leasesIn(urgent, { schema, leaseMs }, cluster, facts),
-    sessions: markSessions(contactsIn(contactTable(urgent, schema), sessionsOf(cluster))),
+    sessions: markSessions(contactsIn(contacts, sessionsOf(cluster))),
     pubSub,
+    lookout: postgresLookout({ database: shared, table: contacts, pubSub, intactMs }, cluster),
     schedules,
     records: new PostgresRecords(laneOf(bulk), schema, cluster),
     space: (name) => spaces[name],
-    // Aurora refuses the statement, which only shortens a wait.
-    intactMs: async (signal) =>
-      Number((await orAborted(shared.query(INTACT_MS).catch(ignoreRefusal), signal))?.[0]?.[0] ?? 0),
+    intactMs,
     watchSplit: (report) => void (schema.reportSplit = report),
     close: async () => [pubSub, database, direct].forEach((each) => each?.close?.()),
   };

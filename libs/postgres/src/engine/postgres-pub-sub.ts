@@ -16,7 +16,7 @@ import {
   untilAborted,
   withOwnSignal,
 } from '@nest-cluster/core/engine';
-import { lockKeysOf } from '../client/channel.js';
+import { isListenedTo, lockKeysOf } from '../client/channel.js';
 import { ChannelSecret } from '../client/channel-secret.js';
 import type { Database } from '../client/database.js';
 import type { Schema } from '../client/schema.js';
@@ -27,23 +27,32 @@ import { EntryStore } from '../store/entry-store.js';
 /** Time for which a reader stays registered, in milliseconds. */
 const READER_MS = 60_000;
 
+/** The payload of an alert, which is no packet. An empty one means that a subscription has begun. */
+export const ALERT = '!';
+
 /** The value of `cluster` in the rows of sessions. The name of a cluster has no space. */
 export function sessionsOf(cluster: string): string {
   return `${cluster} sessions`;
 }
 
 /** The session of a node of 0.8.0 has its entry as its id. Nodes list only the entries, so another id tells later nodes from those. */
+export function markSession(id: string): string {
+  return `${id} private`;
+}
+
 export function markSessions(sessions: ContactRegistry): ContactRegistry {
   return {
     ...sessions,
-    put: (id, ...rest) => sessions.put(`${id} private`, ...rest),
-    delete: (id, signal) => sessions.delete(`${id} private`, signal),
+    put: (id, ...rest) => sessions.put(markSession(id), ...rest),
+    delete: (id, signal) => sessions.delete(markSession(id), signal),
   };
 }
 
 export class PostgresPubSub implements PubSub {
   /** A notification has less than 8,000 bytes. */
   readonly textMax = 7_900;
+  /** The value of `cluster` in the rows of readers. */
+  readonly readersRow: string;
   private readonly secret: ChannelSecret;
   private readonly entries: EntryPubSub;
   private readonly readers: ContactRegistry;
@@ -60,7 +69,8 @@ export class PostgresPubSub implements PubSub {
       new EntryStore(database, schema, cluster, { space: 'packets', deletedMs: READER_MS }),
     );
     this.table = contactTable(database, schema);
-    this.readers = contactsIn(this.table, `${cluster} readers`);
+    this.readersRow = `${cluster} readers`;
+    this.readers = contactsIn(this.table, this.readersRow);
     const keepSecret = `insert into ${this.table.name} as stored (cluster, id, entry, expires) values ($1::text, '', $2::text, 'infinity')
       on conflict (cluster, id) do update set entry = stored.entry returning entry`;
     this.secret = new ChannelSecret(this.table, keepSecret, cluster);
@@ -78,7 +88,8 @@ export class PostgresPubSub implements PubSub {
     if (channel !== undefined && (await channel.isPooled(signal)) !== true) {
       const namesOf = (secret: string): readonly string[] =>
         [schema.name, secret].map((scope) => this.channelOf(scope, name));
-      return this.secret.listen(channel, namesOf, (text) => (text === '' ? began() : heard(text)), signal);
+      const take = (text: string): void => (text === '' ? began() : heard(text === ALERT ? '' : text));
+      return this.secret.listen(channel, namesOf, take, signal);
     }
     this.warnOfPolling();
     await this.readers.put(this.id, '', READER_MS, signal);
@@ -101,7 +112,7 @@ export class PostgresPubSub implements PubSub {
       ({ channel, text }) =>
         `${this.channelOf(schema, channel)} ${this.channelOf(secret.text, channel)} \t${text}`,
     );
-    const values = [`${cluster} readers`, lines.join('\n'), sessionsOf(cluster), secret.row, secret.text];
+    const values = [this.readersRow, lines.join('\n'), sessionsOf(cluster), secret.row, secret.text];
     const [[hasReaders, sent] = []] = await orAborted(table.query(sql, values, true), signal);
     // The stored secret is another one, for example after a restore, so nothing was sent.
     if (sent === '0' && packets.length > 0) {
@@ -111,15 +122,17 @@ export class PostgresPubSub implements PubSub {
     if (hasReaders === 'true') await this.entries.publish(packets, signal);
   }
 
-  /** A reader behind a pooler has no connection of its own, so any reader may be this listener. */
   async mayHaveListener(channel: string, signal: AbortSignal): Promise<boolean> {
-    const sql = `select (exists (select from ${this.table.name} where cluster = $1::text and expires > now())
-      or exists (select from pg_locks where locktype = 'advisory' and objsubid = 2
-        and classid::text = $2::text and objid::text = $3::text))::text as listens`;
+    const sql = `select (${isListenedTo(this.table.name)})::text as listens`;
     const { name: schema } = await orAborted(this.schema.choose(), signal);
-    const values = [`${this.cluster} readers`, ...lockKeysOf(this.channelOf(schema, channel)).map(String)];
+    const values = [this.readersRow, ...lockKeysOf(this.channelOf(schema, channel)).map(String)];
     const [[listens] = []] = await orAborted(this.table.query(sql, values), signal);
     return listens === 'true';
+  }
+
+  /** Nodes of 0.8.0 hear nothing there. */
+  secretChannelOf(name: string): string {
+    return this.channelOf(this.secret.text, name);
   }
 
   close(): void {

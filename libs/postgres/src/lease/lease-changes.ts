@@ -7,7 +7,7 @@ import { isConnectionError } from '../client/errors.js';
 /** The secret follows. The payload identifies the lease. */
 export const LEASE_CHANNEL = 'nest_cluster_leases_';
 /** A leader of 0.8.0 announces its release here. */
-const PUBLIC_CHANNEL = 'nest_cluster';
+export const PUBLIC_CHANNEL = 'nest_cluster';
 
 type Changed = () => void;
 

@@ -28,6 +28,7 @@ export type {
   MembersRecord,
 } from './members/machine.js';
 export * from './members/members.js';
+export { WILL_MS, willOf } from './members/wills.js';
 export {
   ALL_NODES,
   PACKET_KINDS,

@@ -77,7 +77,8 @@ export class ObservedLease {
       if (!isSpent(lease.token)) this.sent(lease.token);
       this.leaseMsMax = Math.max(this.leaseMsMax, lease.durationMs);
     }
-    if (this.seen?.era === era) {
+    // The will of its holder releases a record without changing its version (G10).
+    if (this.seen?.era === era && this.seen?.lease?.isGivenBack === lease?.isGivenBack) {
       if (this.seen && this.seen.lease?.version === lease?.version) return;
       if (this.seen && lease?.renewal !== undefined && lease.renewal === this.seen.lease?.renewal) {
         // Another program has changed the record. The holder has not renewed.

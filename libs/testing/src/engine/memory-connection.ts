@@ -4,6 +4,7 @@ import {
   leaseToText,
   type ContactRegistry,
   type EngineConnection,
+  type EngineLookout,
   type EngineSpace,
   type EngineSpaceName,
   type ElectionRecords,
@@ -124,14 +125,46 @@ export function memorySessions({ server, line, cluster }: Access): ContactRegist
   const nameOf = (key: string): string => JSON.stringify([cluster, key]);
   return {
     put: (key, entry, ttlMs, signal) =>
-      line.request({ part, type: 'write', key }, signal, () => {
-        server.data.sessions.set(nameOf(key), { cluster, entry, until: server.runtime.mono() + ttlMs });
-      }),
+      line.request({ part, type: 'write', key }, signal, () => server.putSession(cluster, key, entry, ttlMs)),
     list: (signal) =>
-      line.request({ part, type: 'list', key: '' }, signal, () => server.listSessions(cluster)),
+      line.request({ part, type: 'list', key: '' }, signal, () => [...server.listSessions(cluster).keys()]),
     delete: (key, signal) =>
       line.request({ part, type: 'write', key }, signal, () => void server.data.sessions.delete(nameOf(key))),
   };
+}
+
+export function memoryLookout(access: Access): EngineLookout {
+  const { server, line, cluster } = access;
+  const alert = (channel: string): void => server.packets.publish(`${channel} ${cluster}`, '');
+  return {
+    listSessions: (signal) =>
+      line.request({ part: 'sessions', type: 'list', key: '' }, signal, () => server.listSessions(cluster)),
+    mayBeConnected: (channel, signal) => askForListener(access, channel, signal),
+    measureSolitude: (signal) =>
+      line.request({ part: 'server', type: 'read', key: '' }, signal, () =>
+        server.leaseChanges.has(JSON.stringify([cluster, ''])) ? 0 : server.runtime.mono() - server.startedAt,
+      ),
+    sendAlert: (channel, signal) =>
+      line.request({ part: 'pubSub', type: 'write', key: channel }, signal, () => alert(channel)),
+    prepareWill: async (entry, ttlMs, channel) => () => {
+      const store = (): void => {
+        server.putSession(cluster, entry, entry, ttlMs);
+        alert(channel);
+      };
+      const { signal } = new AbortController();
+      line.request({ part: 'sessions', type: 'write', key: entry }, signal, store).catch(() => undefined);
+    },
+  };
+}
+
+function askForListener(
+  { server, line, cluster }: Access,
+  channel: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return line.request({ part: 'pubSub', type: 'read', key: channel }, signal, () =>
+    server.packets.has(`${channel} ${cluster}`),
+  );
 }
 
 export function memoryPubSub({ server, line, cluster }: Access, textMax: number): PubSub {
@@ -142,10 +175,7 @@ export function memoryPubSub({ server, line, cluster }: Access, textMax: number)
         void Promise.resolve().then(began);
         return server.packets.subscribe(`${channel} ${cluster}`, (text) => send(() => heard(text)));
       }),
-    mayHaveListener: (channel, signal) =>
-      line.request({ part: 'pubSub', type: 'read', key: channel }, signal, () =>
-        server.packets.has(`${channel} ${cluster}`),
-      ),
+    mayHaveListener: (channel, signal) => askForListener({ server, line, cluster }, channel, signal),
     publish: (packets, signal) =>
       line.request({ part: 'pubSub', type: 'write', key: packets[0]?.channel ?? '' }, signal, () => {
         for (const { channel, text } of packets)

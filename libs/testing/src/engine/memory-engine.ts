@@ -3,6 +3,7 @@ import type { ClusterEngine } from '@nest-cluster/core';
 import { inBackground, NODE_RUNTIME } from '@nest-cluster/core/internal';
 import {
   memoryElections,
+  memoryLookout,
   memoryPubSub,
   memoryRegister,
   memorySessions,
@@ -73,6 +74,11 @@ export class MemoryEngine implements ClusterEngine {
     return () => this.startWith(copy);
   }
 
+  /** Deletes these records of all clusters, as an operator could. The era stays, and no node is told. */
+  deleteAll(part: 'leases' | 'sessions'): void {
+    this.server.data[part].clear();
+  }
+
   /** Opens the connection of one node. */
   connect(cluster: string): MemoryConnection {
     const { server } = this;
@@ -109,6 +115,7 @@ export class MemoryEngine implements ClusterEngine {
       },
       sessions: memorySessions(access),
       pubSub: memoryPubSub(access, textMax),
+      lookout: memoryLookout(access),
       schedules: memorySchedules(access),
       records: memoryRecords(access),
       space: (name) => spaces[name],

@@ -205,9 +205,20 @@ export class MemoryServer {
     return { type: 'written', revision, era: this.era };
   }
 
-  listSessions(cluster: string): readonly string[] {
+  putSession(cluster: string, id: string, entry: string, ttlMs: number): void {
+    this.data.sessions.set(JSON.stringify([cluster, id]), {
+      cluster,
+      entry,
+      until: this.runtime.mono() + ttlMs,
+    });
+  }
+
+  /** The remaining time of each entry. */
+  listSessions(cluster: string): Map<string, number> {
+    const now = this.runtime.mono();
     const { sessions } = this.data;
-    for (const [id, { until }] of sessions) if (until <= this.runtime.mono()) sessions.delete(id);
-    return [...sessions.values()].filter((each) => each.cluster === cluster).map(({ entry }) => entry);
+    for (const [id, { until }] of sessions) if (until <= now) sessions.delete(id);
+    const own = [...sessions.values()].filter((each) => each.cluster === cluster);
+    return new Map(own.map(({ entry, until }) => [entry, until - now]));
   }
 }

@@ -12,6 +12,7 @@ import type {
   LeaderView,
   ListKeeper,
 } from '../../ports/leadership-provider.js';
+import { isExiting } from '../../ports/last-will.js';
 import type { LeaseServer } from '../../ports/lease-register.js';
 import { BACKGROUND_RUNTIME, type BackgroundRuntime } from '../../ports/runtime.js';
 import { ElectionSweep } from './election-sweep.js';
@@ -89,7 +90,7 @@ export class RegisterLease implements LeadershipProvider {
 
   leadsUntil(token?: number): number {
     const { until = 0, wallUntil = 0, token: granted = 0 } = this.driver?.grant ?? {};
-    if (until === 0 || (token !== undefined && token !== granted)) return 0;
+    if (until === 0 || isExiting() || (token !== undefined && token !== granted)) return 0;
     const now = this.runtime.clocks();
     return now.mono < until && now.wall < wallUntil ? until : 0;
   }

@@ -5,6 +5,7 @@
  */
 import {
   NodeMachine,
+  WILL_MS,
   type Incarnation,
   type NodeInfo,
   type NodeInput,
@@ -78,6 +79,18 @@ export class ControlLoop {
     this.checkLag();
     this.driver.feed(input);
     this.afterChange();
+  }
+
+  /**
+   * The main thread has stopped for good, so the work of its term has ended (G10). After another failure, the lease is left to expire,
+   * because that work may be what ends each leader.
+   */
+  releaseAtExit(): void {
+    if (this.phase !== 'joined' || this.runtime.mono() < this.driver.memberFailedAt + WILL_MS) return;
+    const token = this.cell.token();
+    this.input({ type: 'eagerness', eagerness: 'never' });
+    this.input({ type: 'stepDown' });
+    this.input({ type: 'workEnded', token });
   }
 
   /** Changes the advertised host. */

@@ -11,6 +11,9 @@ import { BEAT_MS } from './lag-watch.js';
 import { LeaseCell } from './lease-cell.js';
 import { LoopCalls } from './loop-calls.js';
 
+/** Longest time for which the control loop may delay the exit of a leader, in milliseconds. */
+const EXIT_MS = 200;
+
 export interface LoopClientListener {
   updated(update: Update): void;
   /** Not called after `end`. */
@@ -23,6 +26,7 @@ export class LoopClient {
   private readonly port: LoopHost['port'];
   private readonly host: LoopHost;
   private readonly stopHeartbeat: Cancel | undefined;
+  private readonly revokeWill: Cancel | undefined;
   private hasEnded = false;
 
   constructor(
@@ -37,7 +41,9 @@ export class LoopClient {
     this.port.on('message', (report) => this.receive(report));
     const beat = (): void => this.cell.heartbeat(runtime.mono());
     beat();
-    if (config.thread === 'worker') this.stopHeartbeat = onGrid(BEAT_MS, beat, inBackground(runtime));
+    if (config.thread !== 'worker') return;
+    this.stopHeartbeat = onGrid(BEAT_MS, beat, inBackground(runtime));
+    this.revokeWill = runtime.atExit?.(() => this.sendWill());
   }
 
   request<Kind extends keyof LoopRequests>(
@@ -57,6 +63,14 @@ export class LoopClient {
     await this.host.end();
   }
 
+  /** The others see the links close, so only a leader has something to say. */
+  private sendWill(): void {
+    if (this.cell.until() === 0) return;
+    const sent = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+    this.post({ type: 'will', sent });
+    Atomics.wait(sent, 0, 0, EXIT_MS);
+  }
+
   private die(cause: Error): void {
     if (this.hasEnded) return;
     this.finish(cause);
@@ -67,6 +81,7 @@ export class LoopClient {
   private finish(why: Error): void {
     this.hasEnded = true;
     this.stopHeartbeat?.();
+    this.revokeWill?.();
     this.cell.clear();
     this.port.close();
     this.pending.abandon(why);

@@ -41,6 +41,8 @@ export type LoopRequest = {
 export type Command =
   | LoopRequest
   | { readonly type: 'start' }
+  /** The process exits. The main thread waits until `sent` is 1. */
+  | { readonly type: 'will'; readonly sent: Int32Array }
   | {
       readonly type: 'contacts';
       readonly addresses: readonly Address[];

@@ -36,6 +36,13 @@ export class LoopServer {
       case 'start':
         this.loop?.start();
         return;
+      case 'will':
+        this.loop?.releaseAtExit();
+        // The links write at the end of this turn.
+        return void setImmediate(() => {
+          Atomics.store(command.sent, 0, 1);
+          Atomics.notify(command.sent, 0);
+        });
       case 'move':
         return this.loop?.move(command.host);
       case 'contacts':

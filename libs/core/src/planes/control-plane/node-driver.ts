@@ -1,15 +1,16 @@
 /**
  * Runs one incarnation of this node (T1): its identity, its state machine and its links.
  */
-import type {
-  Address,
-  Incarnation,
-  Message,
-  NodeInput,
-  NodeInfo,
-  NodeEvent,
-  NodeMachine,
-  NodeEffect,
+import {
+  isObserver,
+  type Address,
+  type Incarnation,
+  type Message,
+  type NodeInput,
+  type NodeInfo,
+  type NodeEvent,
+  type NodeMachine,
+  type NodeEffect,
 } from '@nest-cluster/protocol';
 import type { ClusterView } from '../../ports/control-plane.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -36,6 +37,8 @@ export interface NodeDriverListener {
 export class NodeDriver {
   /** Linked nodes by incarnation. */
   readonly links = new Map<Incarnation, NodeInfo>();
+  /** Monotonic time at which the last node that is no observer has failed. */
+  memberFailedAt = -Infinity;
   private readonly codecs = new Map<Incarnation, RenewalCodec>();
   private readonly stepper: Stepper<NodeInput, NodeEffect>;
 
@@ -47,7 +50,7 @@ export class NodeDriver {
     private readonly cell: Pick<LeaseCell, 'set' | 'clear'>,
     private readonly events: NodeEvents,
     private readonly listener: NodeDriverListener,
-    runtime: Runtime = NODE_RUNTIME,
+    private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     const failed = (error: Error): void => {
       this.stop();
@@ -128,6 +131,12 @@ export class NodeDriver {
         this.listener.probed(effect.roundTripMs);
         break;
       case 'event':
+        if (
+          effect.event.type === 'nodeDown' &&
+          effect.event.reason === 'failed' &&
+          !isObserver(effect.event.node)
+        )
+          this.memberFailedAt = this.runtime.mono();
         this.events.happened(effect.event);
         break;
     }

@@ -15,7 +15,7 @@ import type { Runtime } from '../../ports/runtime.js';
 import { StoreValue } from '../../wire/index.js';
 import { MessageBus, type MessageBusConfig } from '../bus/message-bus.js';
 import { flushed } from '../data-plane/flush.js';
-import type { EphemeralEntries } from '../ephemeral/ephemeral-entries.js';
+import { isStoreKey, type EphemeralEntries } from '../ephemeral/ephemeral-entries.js';
 import { AbsentNodes } from './absent-nodes.js';
 import { EngineAccess, type AccessListener, type EngineMachines } from './engine-access.js';
 import { FenceDriver } from './fence-driver.js';
@@ -30,7 +30,7 @@ const LEAVE_MS = 2_000;
 export const MESH_RUNS =
   'nodes without the option engine hold the lease of this cluster. This node is not ready and takes no lock until they have all stopped';
 
-export interface EngineConfig extends Omit<EngineMembersConfig, 'self'> {
+export interface EngineConfig extends Omit<EngineMembersConfig, 'self' | 'isClaim'> {
   /** Name of the engine. */
   readonly engine: string;
   readonly connection: EngineConnection;
@@ -44,6 +44,8 @@ export interface EngineConfig extends Omit<EngineMembersConfig, 'self'> {
 export interface IncarnationListener extends AccessListener {
   /** Without an event, the status of this node may have changed. */
   changed(event?: NodeEvent): void;
+  /** A will may have released a lease. */
+  freed(): void;
 }
 
 export class EngineIncarnation implements LockLife {
@@ -66,7 +68,9 @@ export class EngineIncarnation implements LockLife {
     const access = new EngineAccess(engine, connection, runtime, listener, config.machines);
     this.access = access;
     this.fence = new FenceDriver(access, () => this.reviewStatus());
-    this.members = new MembersDriver({ self, sessionMs, rememberMs }, access, (news) => this.takeNews(news));
+    this.members = new MembersDriver({ self, sessionMs, rememberMs, isClaim: isStoreKey }, access, (news) =>
+      this.takeNews(news),
+    );
     const members = this.members.machine;
     this.packets = new PacketLinks(
       { self: self.incarnation, silenceMs: 1.5 * sessionMs, version: () => members.version },
@@ -77,7 +81,11 @@ export class EngineIncarnation implements LockLife {
         },
         parted: (node) => this.members.driver.feed({ type: 'parted', node }),
         missed: (from, count) => this.bus.noteMissed(from, '*', count),
-        changed: () => this.reviewStatus(),
+        changed: () => {
+          this.members.driver.feed({ type: 'hearing', isHearing: this.packets.machine.isHearing });
+          this.reviewStatus();
+        },
+        alerted: () => this.members.driver.feed({ type: 'alerted' }),
       },
     );
     this.locks = new LocksDriver(
@@ -211,6 +219,7 @@ export class EngineIncarnation implements LockLife {
       this.members.driver.feed({ type: 'admit' });
     if (this.isAdmitted !== this.hasJoined) {
       this.isAdmitted = this.hasJoined;
+      if (this.isAdmitted) void this.members.makeWill();
       this.locks.driver.feed({ type: 'admit', isAdmitted: this.isAdmitted });
     }
     this.listener.changed();
@@ -230,6 +239,8 @@ export class EngineIncarnation implements LockLife {
       case 'forgotten':
         this.packets.driver.feed(news);
         return this.listener.changed();
+      case 'freed':
+        return this.listener.freed();
       case 'status':
         return this.reviewStatus();
       case 'left':

@@ -37,7 +37,8 @@ export class EngineNode implements Membership, Messaging {
     state: 'red',
     isPresent: false,
   };
-  private readonly awaitingJoin = new Set<() => void>();
+  private readonly waiting = new Set<() => void>();
+  private readonly freedListeners = new Set<() => void>();
 
   constructor(
     identity: EngineIdentity,
@@ -46,7 +47,14 @@ export class EngineNode implements Membership, Messaging {
   ) {
     this.self = this.drawSelf(identity);
     this.leases = fenceLeases(config.connection.lease, {
-      awaitJoin: (signal) => this.awaitJoin(signal),
+      awaitJoin: (signal) => this.waitUntil(() => this.hasJoined, signal),
+      awaitFence: (signal) =>
+        this.waitUntil(() => (this.current?.fence.machine.state ?? 'unknown') !== 'unknown', signal),
+      applyWills: (lease) => this.current?.members.machine.applyWills(lease) ?? lease,
+      watchFreed: (freed) => {
+        this.freedListeners.add(freed);
+        return () => void this.freedListeners.delete(freed);
+      },
       noteMesh: () => this.current?.fence.driver.feed({ type: 'doubt' }),
     });
   }
@@ -81,6 +89,9 @@ export class EngineNode implements Membership, Messaging {
     const { owner } = this;
     const current = new EngineIncarnation(this.self, this.config, {
       changed: (event) => this.reportChange(event),
+      freed: () => {
+        for (const freed of this.freedListeners) freed();
+      },
       problem: (task, cause) => {
         owner.problem(task, cause);
         if (task === 'send messages') this.reportChange();
@@ -100,6 +111,14 @@ export class EngineNode implements Membership, Messaging {
 
   explainState(): string | undefined {
     return this.current?.explainState();
+  }
+
+  isReportedEarly(incarnation: string): boolean {
+    return this.current?.members.machine.isReportedEarly(incarnation) ?? false;
+  }
+
+  hasEnded(incarnation: string): boolean {
+    return this.current?.members.machine.hasEnded(incarnation) ?? false;
   }
 
   async mayBeBlocked(incarnation: string): Promise<boolean> {
@@ -195,15 +214,17 @@ export class EngineNode implements Membership, Messaging {
     if (isPresent !== before.isPresent && before.state !== 'red')
       for (const member of members.filter(isUp)) events.push({ type: 'nodeChanged', member });
     if (state !== before.state) events.push({ type: 'stateChanged', state, previous: before.state });
-    if (this.hasJoined) for (const resolve of this.awaitingJoin) resolve();
+    for (const check of this.waiting) check();
     for (const listener of this.listeners) listener.viewed?.(view);
     for (const each of events) for (const listener of this.listeners) listener.event?.(each);
   }
 
-  private async awaitJoin(signal: AbortSignal): Promise<void> {
-    if (this.hasJoined) return;
-    let resolve = (): void => undefined;
-    const joined = new Promise<void>((done) => this.awaitingJoin.add((resolve = done)));
-    await orAborted(joined, signal).finally(() => this.awaitingJoin.delete(resolve));
+  /** Resolves with true if it had to wait. */
+  private async waitUntil(holds: () => boolean, signal: AbortSignal): Promise<boolean> {
+    if (holds()) return false;
+    let check = (): void => undefined;
+    const held = new Promise<void>((done) => this.waiting.add((check = () => void (holds() && done()))));
+    await orAborted(held, signal).finally(() => this.waiting.delete(check));
+    return true;
   }
 }

@@ -1,6 +1,7 @@
-/** Runs the fence against a mesh (G7), and lets elections use the leases only behind it. */
-import type { MeshFence, FenceEffect, FenceInput, LeaseRecord } from '@nest-cluster/protocol';
-import type { ElectionRecords, LeaseRegister, LeaseServer } from '../../ports/lease-register.js';
+/** Runs the fence against a mesh (G7), and lets elections use the leases only behind it, and as the wills have left them (G10). */
+import type { MeshFence, FenceEffect, FenceInput, FenceSurvey, LeaseRecord } from '@nest-cluster/protocol';
+import type { ElectionRecords, LeaseRegister, LeaseServer, LeaseState } from '../../ports/lease-register.js';
+import type { Cancel } from '../../ports/runtime.js';
 import { MachineDriver } from '../machine-driver.js';
 import type { EngineAccess } from './engine-access.js';
 
@@ -25,7 +26,18 @@ export class FenceDriver {
     );
   }
 
+  private async surveyCluster(signal: AbortSignal): Promise<FenceSurvey | undefined> {
+    const { lookout, sessions } = this.access.connection;
+    if (lookout === undefined) return undefined;
+    const [solitudeMs, entries] = await Promise.all([lookout.measureSolitude(signal), sessions.list(signal)]);
+    return { solitudeMs, sessions: entries.length };
+  }
+
   private async sendRequest(effect: FenceEffect): Promise<void> {
+    if (effect.type === 'survey') {
+      const survey = await this.access.attemptQuietly((signal) => this.surveyCluster(signal));
+      return this.driver.feed({ type: 'surveyed', survey, era: effect.era });
+    }
     const state = await this.access.attempt('check the lease', async (signal) => {
       // Nodes that start together all write. The read shows that one of them has succeeded.
       if (effect.type === 'write') await this.register.write(effect.change, signal);
@@ -37,8 +49,12 @@ export class FenceDriver {
 
 export interface Admission {
   /** Resolves when this node has joined. A leader that did not know the members yet would take over their running jobs. */
-  awaitJoin(signal: AbortSignal): Promise<void>;
+  awaitJoin(signal: AbortSignal): Promise<unknown>;
+  /** Resolves when the fence has read a record; with true if it had to wait. A node that watched the lease earlier would pass for one that may lead (G12). */
+  awaitFence(signal: AbortSignal): Promise<boolean>;
   noteMesh(): void;
+  applyWills(lease: LeaseRecord): LeaseRecord;
+  watchFreed(freed: () => void): Cancel;
 }
 
 /** The leases as elections see them. The record of the leader is written in the format that excludes a mesh. */
@@ -65,9 +81,18 @@ function fenceElections(records: ElectionRecords, admission: Admission): Electio
       exchange &&
       (async (requests, signal) => {
         if (requests.some(({ change }) => change)) await admission.awaitJoin(signal);
-        return exchange(requests, signal);
+        const answers = await exchange(requests, signal);
+        return answers.map((answer, at) =>
+          answer === 'conflict' || answer instanceof Error || requests[at]?.change
+            ? answer
+            : withWills(answer, admission),
+        );
       }),
   };
+}
+
+function withWills(state: LeaseState, admission: Admission): LeaseState {
+  return { ...state, lease: state.lease && admission.applyWills(state.lease) };
 }
 
 function fenceRegister(register: LeaseRegister, excludesMesh: boolean, admission: Admission): LeaseRegister {
@@ -80,7 +105,7 @@ function fenceRegister(register: LeaseRegister, excludesMesh: boolean, admission
     excludesMesh,
     read: async (signal) => {
       const state = await register.read(signal);
-      if (!isOfMesh(state.lease)) return state;
+      if (!isOfMesh(state.lease)) return withWills(state, admission);
       admission.noteMesh();
       throw new Error('it belongs to nodes without the option engine');
     },
@@ -89,6 +114,19 @@ function fenceRegister(register: LeaseRegister, excludesMesh: boolean, admission
       return register.write({ ...change, excludesMesh }, signal);
     },
     watch:
-      watch && ((changed, signal) => watch((lease) => changed(isOfMesh(lease) ? undefined : lease), signal)),
+      watch &&
+      (async (changed, signal) => {
+        const cancel = admission.watchFreed(() => changed());
+        try {
+          // The fence may have been written since the last read.
+          if (await admission.awaitFence(signal)) changed();
+          await watch(
+            (lease) => changed(isOfMesh(lease) ? undefined : lease && admission.applyWills(lease)),
+            signal,
+          );
+        } finally {
+          cancel();
+        }
+      }),
   };
 }

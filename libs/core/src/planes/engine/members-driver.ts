@@ -1,27 +1,32 @@
 /** Runs the members of one incarnation on the engine. */
-import type {
-  EngineMembers,
-  EngineMembersConfig,
-  EngineMembersEffect,
-  EngineMembersInput,
-  EntryAnswer,
-  EntryRequest,
-  MembersRecord,
+import {
+  ALL_NODES,
+  WILL_MS,
+  willOf,
+  type EngineMembers,
+  type EngineMembersConfig,
+  type EngineMembersEffect,
+  type EngineMembersInput,
+  type EntryAnswer,
+  type EntryRequest,
+  type MembersRecord,
 } from '@nest-cluster/protocol';
 import type { EngineSpace } from '../../ports/cluster-engine.js';
+import type { Cancel } from '../../ports/runtime.js';
 import { MachineDriver } from '../machine-driver.js';
 import type { EngineAccess } from './engine-access.js';
 import { decodeMembers } from './format.js';
 
 export type MembersNews = Extract<
   EngineMembersEffect,
-  { type: 'event' | 'entry' | 'reached' | 'forgotten' | 'status' | 'left' }
+  { type: 'event' | 'entry' | 'reached' | 'forgotten' | 'freed' | 'status' | 'left' }
 >;
 
 export class MembersDriver {
   readonly machine: EngineMembers;
   readonly driver: MachineDriver<EngineMembersInput, EngineMembersEffect>;
   private readonly space: EngineSpace;
+  private revokeWill: Cancel | undefined;
 
   constructor(
     private readonly config: EngineMembersConfig,
@@ -45,7 +50,17 @@ export class MembersDriver {
     );
   }
 
+  /** Call it when this node has joined. */
+  async makeWill(): Promise<void> {
+    const { access, config } = this;
+    const send = await access.attemptQuietly(async () =>
+      access.connection.lookout?.prepareWill(willOf(config.self), WILL_MS, ALL_NODES),
+    );
+    if (send !== undefined && !this.driver.isOver) this.revokeWill ??= access.runtime.atExit?.(send);
+  }
+
   end(): void {
+    this.revokeWill?.();
     this.driver.end();
     for (const effect of this.machine.end()) this.carryOut(effect);
   }
@@ -68,7 +83,7 @@ export class MembersDriver {
 
   private carryOut(effect: EngineMembersEffect): void {
     const { access, driver } = this;
-    const { sessions } = access.connection;
+    const { sessions, lookout } = access.connection;
     const { self, sessionMs } = this.config;
     switch (effect.type) {
       case 'read':
@@ -86,8 +101,18 @@ export class MembersDriver {
           .then((isDone) => driver.feed({ type: 'renewed', isDone }));
       case 'listSessions':
         return void access
-          .attempt('list the sessions', (signal) => sessions.list(signal))
-          .then((nodes) => driver.feed({ type: 'sessions', nodes }));
+          .attempt<readonly string[] | Map<string, number>>('list the sessions', (signal) =>
+            lookout ? lookout.listSessions(signal) : sessions.list(signal),
+          )
+          .then((entries) => driver.feed({ type: 'sessions', entries }));
+      case 'askConnection':
+        return void access
+          .attemptQuietly(async (signal) => lookout?.mayBeConnected(effect.node, signal))
+          .then((mayBeConnected = true) =>
+            driver.feed({ type: 'connection', node: effect.node, mayBeConnected }),
+          );
+      case 'alert':
+        return void access.attemptQuietly(async (signal) => lookout?.sendAlert(ALL_NODES, signal));
       default:
         this.report(effect);
     }

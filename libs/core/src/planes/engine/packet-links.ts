@@ -30,6 +30,7 @@ export interface PacketsOwner {
   parted(node: Incarnation): void;
   missed(from: NodeInfo, count: number): void;
   changed(): void;
+  alerted(): void;
 }
 
 export class PacketLinks {
@@ -136,8 +137,8 @@ export class PacketLinks {
   }
 
   private hearText(channel: PacketChannel, text: string): void {
-    // Another node has asked whether this one still listens.
-    if (text === '') return;
+    // On the channel of this node, another one has only asked whether it still listens.
+    if (text === '') return channel === ALL_NODES ? this.owner.alerted() : undefined;
     this.traffic.bytesIn += text.length;
     const packet = this.access.decodeOrReport(decodePacket, text);
     if (packet !== undefined) this.driver.feed({ type: 'heard', channel, packet });

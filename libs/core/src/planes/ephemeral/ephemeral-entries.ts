@@ -66,6 +66,11 @@ export interface EphemeralSpace {
 /** Passes a change of this node to the backend. Undefined deletes the entry. */
 type EditEntry = (key: string, value: StoreValue | undefined) => void;
 
+/** True for an entry of the store with `lifetime: 'node'`. */
+export function isStoreKey(key: string): boolean {
+  return key.startsWith('store:');
+}
+
 export class EphemeralEntries implements PlaneMachine {
   /** For the entries of the store in a mesh. On an engine, the packets wait for them. */
   readonly storeWrites: WriteCounter = {
@@ -104,7 +109,7 @@ export class EphemeralEntries implements PlaneMachine {
       self,
       (key, value) => {
         driver.feed(value ? { type: 'write', key, value } : { type: 'delete', key });
-        if (key.startsWith('store:')) this.storeVersion = machine.versionOf(self.incarnation);
+        if (isStoreKey(key)) this.storeVersion = machine.versionOf(self.incarnation);
       },
       driver,
     );

@@ -53,6 +53,8 @@ export interface EngineMembersConfig {
   readonly sessionMs: number;
   /** Time for which a node that is down stays in the view, in milliseconds. */
   readonly rememberMs: number;
+  /** Whether the ephemeral entry with this key is a claim, which outlasts an early report of its node (G11). */
+  readonly isClaim: (key: string) => boolean;
 }
 
 /** Inputs of the members. */
@@ -69,8 +71,17 @@ export type EngineMembersInput =
   | { readonly type: 'interrupted' }
   | { readonly type: 'answered'; readonly key: string; readonly answer: EntryAnswer<MembersRecord> }
   | { readonly type: 'renewed'; readonly isDone: boolean }
-  /** Undefined if the request failed. */
-  | { readonly type: 'sessions'; readonly nodes: readonly string[] | undefined }
+  /** Undefined if the request failed. A map has the remaining time of each entry, in milliseconds. */
+  | {
+      readonly type: 'sessions';
+      readonly entries: readonly string[] | Map<string, number> | undefined;
+    }
+  /** The answer to `askConnection`. */
+  | { readonly type: 'connection'; readonly node: Incarnation; readonly mayBeConnected: boolean }
+  /** Another node has stored its will, or has found one that seems killed. */
+  | { readonly type: 'alerted' }
+  /** This node has begun or ceased to receive messages. */
+  | { readonly type: 'hearing'; readonly isHearing: boolean }
   /** The last packet of this node has arrived. */
   | { readonly type: 'parted'; readonly node: Incarnation };
 
@@ -81,6 +92,11 @@ export type EngineMembersEffect =
   | { readonly type: 'sweep'; readonly write: EntryWrite<MembersRecord> }
   | { readonly type: 'renewSession' }
   | { readonly type: 'listSessions' }
+  | { readonly type: 'askConnection'; readonly node: Incarnation }
+  /** Makes all nodes list the sessions. */
+  | { readonly type: 'alert' }
+  /** A will may have released a lease. */
+  | { readonly type: 'freed' }
   | { readonly type: 'event'; readonly event: NodeEvent }
   /** An ephemeral entry has changed. A deleted one comes with its last value. */
   | {

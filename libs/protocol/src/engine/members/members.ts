@@ -4,8 +4,10 @@
  */
 import type { Member } from '../../event.js';
 import type { Instant } from '../../instant.js';
+import type { LeaseRecord } from '../../lease-register/lease-record.js';
 import type { Incarnation } from '../../node.js';
 import { Announcer } from './announcer.js';
+import { Lookout } from './lookout.js';
 import type {
   EngineMembersConfig,
   EngineMembersEffect,
@@ -14,6 +16,7 @@ import type {
 } from './machine.js';
 import { Peers } from './peers.js';
 import { Session } from './session.js';
+import { Wills } from './wills.js';
 
 /** The members as one incarnation sees them. */
 export class EngineMembers {
@@ -21,6 +24,8 @@ export class EngineMembers {
   private readonly session: Session;
   private readonly peers: Peers;
   private readonly announcer: Announcer;
+  private readonly lookout: Lookout;
+  private readonly wills = new Wills();
   private isAdmitted = false;
   private isFollowing = false;
   private knowsSessions = false;
@@ -29,7 +34,8 @@ export class EngineMembers {
   constructor(config: EngineMembersConfig) {
     this.context = { ...config, effects: [], now: { mono: 0, wall: 0 }, hasJoined: false };
     this.session = new Session(this.context);
-    this.peers = new Peers(this.context);
+    this.peers = new Peers(this.context, this.wills);
+    this.lookout = new Lookout(this.context, this.session, this.peers);
     this.announcer = new Announcer(this.context, (node) => this.peers.lacksSession(node));
   }
 
@@ -63,7 +69,22 @@ export class EngineMembers {
     return this.peers.listMembers();
   }
 
-  /** Undefined for a node that this one has not met. */
+  /** This node is shown as down, and still keeps its runs, locks and claims (G11). */
+  isReportedEarly(node: string): boolean {
+    return this.peers.isReportedEarly(node);
+  }
+
+  /** The process has left its will, and others may take its work (G10). */
+  hasEnded(node: string): boolean {
+    return this.wills.freesWork(node);
+  }
+
+  /** Returns the record as released if its holder has ended (G10). */
+  applyWills(lease: LeaseRecord): LeaseRecord {
+    return this.wills.applyTo(lease);
+  }
+
+  /** Undefined for a node that this one has not met. An early report does not count. */
   isUp(node: Incarnation): boolean | undefined {
     return node === this.context.self.incarnation || this.peers.isUp(node);
   }
@@ -136,7 +157,13 @@ export class EngineMembers {
       case 'renewed':
         return session.takeRenewal(input.isDone);
       case 'sessions':
-        return this.takeSessions(input.nodes);
+        return this.takeSessions(input.entries);
+      case 'connection':
+        return this.lookout.takeConnection(input.node, input.mayBeConnected);
+      case 'alerted':
+        return session.takeAlert();
+      case 'hearing':
+        return this.lookout.noteHearing(input.isHearing);
       case 'parted':
         return peers.markParted(input.node);
       case 'flush':
@@ -145,13 +172,18 @@ export class EngineMembers {
     }
   }
 
-  private takeSessions(nodes: readonly string[] | undefined): void {
+  private takeSessions(entries: readonly string[] | Map<string, number> | undefined): void {
     const { session } = this;
     session.endListing();
     session.isCurious = true;
-    if (nodes === undefined || !this.isFollowing) return;
+    if (entries === undefined || !this.isFollowing) return;
     this.knowsSessions = true;
-    session.isCurious = this.peers.takeSessions(new Set(nodes), session.steadyMs) || this.hasRival;
+    const isTimed = entries instanceof Map;
+    const hasFreed = isTimed && this.wills.takeSessions(entries);
+    const live = new Set(isTimed ? entries.keys() : entries);
+    session.isCurious = this.peers.takeSessions(live, session.steadyMs) || this.hasRival;
+    if (isTimed) this.lookout.takeSessions(entries);
+    if (hasFreed) this.context.effects.push({ type: 'freed' });
   }
 
   private editEntry(key: string, given: string | undefined): void {

@@ -1,4 +1,4 @@
-/** The ephemeral entries of another node. Its pages are shown together, and only while it is up (B6). */
+/** The ephemeral entries of another node. Its pages are shown together, and only while it is up (B6, G11). */
 import type { NodeInfo } from '../../node.js';
 import type { EngineMembersEffect, EntryPage, MemberRecord } from './machine.js';
 
@@ -10,8 +10,12 @@ export class PeerPages {
   private readonly shown = new Map<string, { readonly value: string; readonly page: EntryPage }>();
   private sum = 0;
   private shownVersion = -1;
+  private showsOnlyClaims = false;
 
-  constructor(private readonly effects: EngineMembersEffect[]) {}
+  constructor(
+    private readonly effects: EngineMembersEffect[],
+    private readonly isClaim: (key: string) => boolean,
+  ) {}
 
   takePage(page: EntryPage): void {
     const known = this.latest.get(page.index)?.version ?? 0;
@@ -36,9 +40,20 @@ export class PeerPages {
     this.effects.push({ type: 'reached', node: node.incarnation, version });
   }
 
+  /** Hides all other entries, or shows them again. No page is shown in between. */
+  limitToClaims(node: NodeInfo, isLimited: boolean): void {
+    const change = isLimited ? 'deleted' : 'written';
+    this.showsOnlyClaims = isLimited;
+    for (const [key, { value }] of this.shown)
+      if (!this.isClaim(key)) this.effects.push({ type: 'entry', change, node, key, value });
+    this.shownVersion = -1;
+  }
+
   hide(node: NodeInfo): void {
     for (const [key, { value }] of this.shown)
-      this.effects.push({ type: 'entry', change: 'deleted', node, key, value });
+      if (!this.showsOnlyClaims || this.isClaim(key))
+        this.effects.push({ type: 'entry', change: 'deleted', node, key, value });
+    this.showsOnlyClaims = false;
     this.shown.clear();
     this.shownPages.clear();
     this.shownVersion = -1;

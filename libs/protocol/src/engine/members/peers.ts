@@ -6,6 +6,8 @@
  *   up                                                             down                   left
  *   down     up                    up
  *
+ * A node that is reported early stays `up` here, and only the events and the list of members show it as down (G11).
+ *
  * A listing changes no status: it may contain nodes that crashed long ago, and may lack nodes whose entries the engine has lost.
  */
 import { invariant } from '../../error.js';
@@ -14,6 +16,7 @@ import type { DownReason, Incarnation } from '../../node.js';
 import { writerOf, type MemberRecord, type MembersChange, type MembersContext } from './machine.js';
 import { PeerPages } from './peer-pages.js';
 import { BEATS } from './session.js';
+import type { Wills } from './wills.js';
 
 /** Longest wait for the last packets of a node that has left, in milliseconds. */
 const PARTING_MS = 1_000;
@@ -33,6 +36,7 @@ interface Peer {
   status: 'hidden' | 'up' | 'down' | 'left';
   /** Monotonic time since which its session is missing. `live`: it has one, or has just written its entry. */
   session: 'unknown' | 'live' | number;
+  isReportedEarly: boolean;
   upSince: number;
   forgetAt: number;
 }
@@ -43,18 +47,50 @@ export class Peers {
   private readonly upByName = new Map<string, Peer>();
   private readonly parting = new Map<Peer, number>();
 
-  constructor(private readonly context: MembersContext) {}
+  constructor(
+    private readonly context: MembersContext,
+    private readonly wills: Wills,
+  ) {}
 
   get nextDeadline(): number {
     return Math.min(...this.parting.values());
   }
 
   listMembers(): Member[] {
-    return [...this.all.values()].flatMap(({ record, status, upSince }) =>
-      record === undefined || status === 'hidden'
-        ? []
-        : { node: record.node, status, upSince, seen: status === 'up' },
-    );
+    return [...this.all.values()].flatMap(({ record, status, isReportedEarly, upSince }) => {
+      if (record === undefined || status === 'hidden') return [];
+      const shown = isReportedEarly ? 'down' : status;
+      return { node: record.node, status: shown, upSince, seen: shown === 'up' };
+    });
+  }
+
+  /** The nodes that should send heartbeats. */
+  listWatched(): MemberRecord[] {
+    return [...this.upByName.values()].flatMap(({ record }) => (record?.hasLeft === false ? record : []));
+  }
+
+  isReportedEarly(node: string): boolean {
+    return this.all.get(node as Incarnation)?.isReportedEarly ?? false;
+  }
+
+  reportEarly(incarnation: Incarnation): void {
+    const peer = this.all.get(incarnation);
+    if (peer?.status !== 'up' || peer.isReportedEarly || peer.record?.hasLeft !== false) return;
+    const { node } = peer.record;
+    peer.isReportedEarly = true;
+    peer.pages.limitToClaims(node, true);
+    this.context.effects.push({ type: 'event', event: { type: 'nodeDown', node, reason: 'failed' } });
+  }
+
+  withdrawReport(incarnation: Incarnation): void {
+    const peer = this.all.get(incarnation);
+    if (!peer?.isReportedEarly || peer.record === undefined || this.wills.hasEnded(incarnation)) return;
+    const { node } = peer.record;
+    peer.isReportedEarly = false;
+    peer.upSince = this.context.now.wall;
+    this.context.effects.push({ type: 'event', event: { type: 'nodeUp', node } });
+    peer.pages.limitToClaims(node, false);
+    this.reviewPeer(peer);
   }
 
   isUp(node: Incarnation): boolean | undefined {
@@ -63,7 +99,7 @@ export class Peers {
   }
 
   lacksSession(node: Incarnation): boolean {
-    return typeof this.all.get(node)?.session === 'number';
+    return this.wills.freesWork(node) || typeof this.all.get(node)?.session === 'number';
   }
 
   takeListing(entries: readonly MembersChange[]): void {
@@ -90,6 +126,7 @@ export class Peers {
     const namesake =
       change.content?.type === 'member' ? this.upByName.get(change.content.node.name) : undefined;
     if (namesake !== undefined && namesake !== peer) this.markDown(namesake);
+    this.withdrawReport(peer.incarnation);
     this.reviewPeer(peer);
   }
 
@@ -101,7 +138,10 @@ export class Peers {
     let isAnyMissing = false;
     for (const peer of this.all.values()) {
       if (peer.rows.size === 0 && peer.status !== 'up') past.push(peer);
-      else if (live.has(peer.incarnation)) peer.session = 'live';
+      else if (this.wills.freesWork(peer.incarnation)) {
+        this.markDown(peer);
+        this.sweepPeer(peer, limit);
+      } else if (live.has(peer.incarnation)) peer.session = 'live';
       else {
         isAnyMissing = true;
         if (typeof peer.session !== 'number') peer.session = now.mono;
@@ -141,16 +181,17 @@ export class Peers {
 
   /** Returns the writer of the entry, unless that is this node. */
   private storeEntry({ key, revision, content }: MembersChange): Peer | undefined {
-    const { self, effects } = this.context;
+    const { self, effects, isClaim } = this.context;
     if (content === null || writerOf(content) === self.incarnation) return undefined;
     const incarnation = writerOf(content);
     const peer: Peer = this.all.get(incarnation) ?? {
       incarnation,
-      pages: new PeerPages(effects),
+      pages: new PeerPages(effects, isClaim),
       rows: new Map(),
       record: undefined,
       status: 'hidden',
       session: 'unknown',
+      isReportedEarly: false,
       upSince: 0,
       forgetAt: 0,
     };
@@ -172,12 +213,14 @@ export class Peers {
     if (peer.status !== 'up') {
       const isNameFree = node.name !== self.name && !this.upByName.has(node.name);
       if (hasLeft || peer.session !== 'live' || !peer.rows.has(0) || !isNameFree) return;
+      if (this.wills.freesWork(peer.incarnation)) return;
       peer.status = 'up';
       peer.upSince = now.wall;
       this.upByName.set(node.name, peer);
       effects.push({ type: 'event', event: { type: 'nodeUp', node } });
     }
-    peer.pages.show(record);
+    if (!peer.isReportedEarly) peer.pages.show(record);
+    if (this.wills.hasEnded(peer.incarnation)) this.reportEarly(peer.incarnation);
     if (hasLeft && !this.parting.has(peer)) this.parting.set(peer, now.mono + PARTING_MS);
   }
 
@@ -201,6 +244,7 @@ export class Peers {
     this.upByName.delete(node.name);
     this.parting.delete(peer);
     peer.pages.hide(node);
-    effects.push({ type: 'event', event: { type: 'nodeDown', node, reason } });
+    if (!peer.isReportedEarly) effects.push({ type: 'event', event: { type: 'nodeDown', node, reason } });
+    peer.isReportedEarly = false;
   }
 }

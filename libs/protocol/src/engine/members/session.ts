@@ -9,10 +9,15 @@ export const BEATS = 5;
 export class Session {
   /** Set while the next listing should not wait for its turn. */
   isCurious = true;
+  /** Monotonic time at which the last listing was sent. */
+  listedAt = 0;
   private readonly beatMs: number;
   private renewAt = 0;
   private renewals = 0;
   private isListing = false;
+  private listAt = Infinity;
+  /** The listing that is under way may be older than an alert. */
+  private isAlerted = false;
   /** The clocks before the last renewal, and before the last one that succeeded. */
   private sent: Instant | undefined;
   private confirmed: Instant | undefined;
@@ -24,7 +29,7 @@ export class Session {
 
   get nextDeadline(): number {
     const staleAt = (this.confirmed?.mono ?? Infinity) + (BEATS - 1) * this.beatMs;
-    return Math.min(this.renewAt, staleAt > this.context.now.mono ? staleAt : Infinity);
+    return Math.min(this.renewAt, this.listAt, staleAt > this.context.now.mono ? staleAt : Infinity);
   }
 
   /** An outage ends all sessions. Only a node that has reached the engine for a whole session may judge another one (G6). */
@@ -43,6 +48,7 @@ export class Session {
 
   tick(): void {
     const { now, effects } = this.context;
+    if (now.mono >= this.listAt) this.beginListing();
     if (now.mono < this.renewAt) return;
     this.renewAt = Infinity;
     this.sent = now;
@@ -57,17 +63,33 @@ export class Session {
     if (!isDone) return;
     this.confirmed = this.sent;
     this.steadySince = Math.min(this.steadySince, now.mono);
-    if (++this.renewals % 2 === 0 || this.isCurious) this.beginListing();
+    const isTurn = ++this.renewals % 2 === 0 && this.listAt === Infinity;
+    if (isTurn || this.isCurious) this.beginListing();
+  }
+
+  /** The earliest plan counts. Each listing ends all plans. */
+  planListing(at: number): void {
+    this.listAt = Math.min(this.listAt, at);
+  }
+
+  takeAlert(): void {
+    this.isAlerted = this.isListing;
+    this.beginListing();
   }
 
   beginListing(): void {
-    if (!this.isListing) this.context.effects.push({ type: 'listSessions' });
+    this.listAt = Infinity;
+    if (this.isListing) return;
     this.isListing = true;
+    this.listedAt = this.context.now.mono;
+    this.context.effects.push({ type: 'listSessions' });
   }
 
   endListing(): void {
     invariant(this.isListing, 'only a listing of the sessions that is under way is answered');
     this.isListing = false;
+    if (this.isAlerted) this.planListing(this.context.now.mono);
+    this.isAlerted = false;
   }
 
   private get isOnTime(): boolean {

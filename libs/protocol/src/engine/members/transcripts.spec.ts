@@ -48,7 +48,10 @@ class Player {
 
   private start(process: string): void {
     const self = { name: process.charAt(0), incarnation: process, startedAt: this.ms } as NodeInfo;
-    this.processes.set(process, new EngineMembers({ self, sessionMs: SESSION_MS, rememberMs: 0 }));
+    this.processes.set(
+      process,
+      new EngineMembers({ self, sessionMs: SESSION_MS, rememberMs: 0, isClaim: () => false }),
+    );
     this.inbox.push([process, { type: 'admit' }]);
     this.list(process);
   }
@@ -99,7 +102,7 @@ class Player {
         return answer({ type: 'renewed', isDone });
       case 'listSessions': {
         const nodes = [...this.sessions].flatMap(([each, until]) => (until > this.ms ? each : []));
-        return answer({ type: 'sessions', nodes: isDone ? nodes : undefined });
+        return answer({ type: 'sessions', entries: isDone ? nodes : undefined });
       }
       case 'left':
         this.processes.delete(process);

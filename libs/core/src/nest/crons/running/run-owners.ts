@@ -61,7 +61,8 @@ export class RunOwners {
   mayWork(owner: string, run: StoredRun, leastMs: number): boolean {
     const { nodes } = this.parts.cluster;
     const known = nodes.find(({ incarnation }) => incarnation === owner);
-    if (known !== undefined && isUp(known)) {
+    const plane = this.parts.node.running?.plane;
+    if ((known !== undefined && isUp(known)) || plane?.isReportedEarly?.(owner)) {
       this.missing.delete(owner);
       return true;
     }
@@ -70,6 +71,7 @@ export class RunOwners {
     // A view that lacks the owner may be outdated, and still show the process that had its name before.
     const hasStopped =
       known?.status === 'left' ||
+      plane?.hasEnded?.(owner) === true ||
       run.leavingOwner === owner ||
       nodes.some(
         (node) =>
