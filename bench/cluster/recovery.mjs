@@ -13,7 +13,7 @@ import { Group, NoAgreementError } from './group.mjs';
 import { hasLeader, ours, sees } from './ours.mjs';
 
 /** @typedef {'members' | 'leader'} Subject */
-/** @typedef {{ title: string, reports: Subject[], commands: (size: number) => unknown, servers?: object[] }} System */
+/** @typedef {{ title: string, reports: Subject[], commands: (size: number) => unknown, servers?: object[], canCrash?: boolean }} System */
 /** @typedef {System & { group: Group, times: Record<string, number[]> }} Running */
 /** @typedef {{ what: string, subject: Subject, signal: NodeJS.Signals }} Fault */
 
@@ -26,6 +26,8 @@ const FAULTS = [
   { what: 'killed leader', subject: 'leader', signal: 'SIGKILL' },
   { what: 'leader that shuts down', subject: 'leader', signal: 'SIGTERM' },
 ];
+/** @type {Fault} The signal makes a node of ours end by itself, as after an uncaught exception. */
+const CRASH = { what: 'crashed leader', subject: 'leader', signal: 'SIGUSR2' };
 const ENGINES = { 'PostgreSQL engine': 'postgres', 'Redis engine': 'redis' };
 const IDLE_BASELINE = 'memberlist';
 const WAIT_MS = 60_000;
@@ -55,7 +57,9 @@ export async function benchRecovery({ quick, only }, row) {
       const isCompared = baseline !== undefined && systems[at].reports.length > 1;
       row(title, {
         columns: {
-          ...Object.fromEntries(FAULTS.map(({ what }) => [what, describeTimes(times[what])])),
+          ...Object.fromEntries(
+            FAULTS.toSpliced(2, 0, CRASH).map(({ what }) => [what, describeTimes(times[what])]),
+          ),
           [FORMED]: describeTimes(times[FORMED]),
           'an idle second': micros(median(idleCosts[at])),
           [`ratio to ${IDLE_BASELINE}`]: isCompared ? spreadTextOf(idleCosts[at], baseline) : '',
@@ -68,11 +72,17 @@ export async function benchRecovery({ quick, only }, row) {
 /** @type {(owned: object[], only: RegExp) => Promise<System[]>} */
 async function listSystems(owned, only) {
   const reports = ['members', 'leader'];
-  const systems = [{ title: 'mesh', reports, commands: ours }];
+  const systems = [{ title: 'mesh', reports, commands: ours, canCrash: true }];
   for (const [title, engine] of Object.entries(ENGINES).filter(([each]) => only.test(each))) {
     const { child, url } = await startEngine(engine);
     owned.push(child);
-    systems.push({ title, reports, commands: (size) => ours(size, engineEnv(url)), servers: [child] });
+    systems.push({
+      title,
+      reports,
+      commands: (size) => ours(size, engineEnv(url)),
+      servers: [child],
+      canCrash: true,
+    });
   }
   for (const peer of await membershipPeers()) systems.push({ ...peer, reports: ['members'] });
   if (isOnPath('etcd')) systems.push({ title: 'etcd', reports: ['leader'], commands: etcdCommands });
@@ -86,23 +96,29 @@ const isWholeIn =
     (!reports.includes('members') || sees(SIZE)(node)) && (!reports.includes('leader') || hasLeader(node));
 
 /**
- * Each round launches a new cluster. The last one keeps running.
+ * Each round launches a new cluster, and lets its leader crash, because only the first crash of a minute is fast. One more keeps running.
  *
  * @type {(system: System, rounds: number, owned: object[]) => Promise<Running>}
  */
 async function formGroups(system, rounds, owned) {
   const times = [];
-  let group;
-  while (times.length < rounds) {
-    group?.kill();
+  const crashes = [];
+  for (;;) {
     const commandOf = await system.commands(SIZE);
     const since = performance.now();
-    group = new Group(commandOf, SIZE);
+    const group = new Group(commandOf, SIZE);
     owned.push(group);
     await group.until(isWholeIn(system), WAIT_MS);
+    if (times.length === rounds)
+      return {
+        ...system,
+        group,
+        times: { [FORMED]: times, ...(system.canCrash && { [CRASH.what]: crashes }) },
+      };
     times.push(performance.now() - since);
+    if (system.canCrash) crashes.push((await pause(REJOIN_MS).then(() => endNode(group, CRASH))).tookMs);
+    group.kill();
   }
-  return { ...system, group, times: { [FORMED]: times } };
 }
 
 /**

@@ -73,6 +73,19 @@ const GROUPS = [
       { what: 'write to the PostgreSQL engine, one at a time', count: 200, lanes: 1 },
     ],
   },
+  {
+    title: 'upsert that notifies three listeners',
+    theirs: (processes) =>
+      withPostgres(processes, async (env) => {
+        const clients = [];
+        // One after another, because the first creates the table.
+        while (clients.length < 3)
+          clients.push(await processes.start(path('../engines/client.mjs'), { ...env, BENCH_NOTIFIES: '1' }));
+        return clients;
+      }),
+    ours: (processes, program) => withPostgres(processes, (env) => startOnEngine(processes, program, env)),
+    measures: [{ what: 'the same lone write, which three nodes hear', count: 200, lanes: 1 }],
+  },
 ];
 
 export async function benchCalls(options, row) {

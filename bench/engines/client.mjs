@@ -29,8 +29,12 @@ async function nats({ host: servers }) {
 
 async function postgres({ href: connectionString }) {
   const pool = new pg.Pool({ connectionString });
-  await pool.query('create table bare (key text primary key, value text)');
-  const text = 'insert into bare values ($1, $2) on conflict (key) do update set value = excluded.value';
+  await pool.query('create table if not exists bare (key text primary key, value text)');
+  const upsert = 'insert into bare values ($1, $2) on conflict (key) do update set value = excluded.value';
+  // With BENCH_NOTIFIES, each client listens, and hears the key and the value of each write.
+  const notifies = process.env.BENCH_NOTIFIES !== undefined;
+  if (notifies) await (await pool.connect()).query('listen bare');
+  const text = notifies ? `${upsert} returning pg_notify('bare', key || ' ' || value)` : upsert;
   return (key, value) => pool.query({ name: 'set', text, values: [key, value] });
 }
 
