@@ -10,6 +10,7 @@ import {
   OnHandlerFailed,
 } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import { MessageBus } from '../../../libs/core/src/planes/bus/message-bus.js';
 
 class OrderPlaced {
   readonly describe = () => `order ${this.id}`;
@@ -77,7 +78,7 @@ async function start(providersOf: (name: string) => Provider[] = () => [Listener
   return { started, read, emitter: started.node('node-1').get(EventEmitter2) };
 }
 
-it('B10: a marked listener hears each node once, and other listeners only their own', async () => {
+async function checkOneCallOnEachNode(): Promise<void> {
   const { read, emitter } = await start();
   const order = new OrderPlaced(7);
   expect(await emitter.emitAsync('order.placed', order, Buffer.from('pdf'))).toEqual(['mailed', 'refreshed']);
@@ -87,6 +88,21 @@ it('B10: a marked listener hears each node once, and other listeners only their 
     expect(other.everywhere).toEqual([[{ id: 7, at: new Date(5) }, Buffer.from('pdf')]]);
     expect([other.once, other.messages]).toEqual([[], []]);
   }
+}
+
+it('B10: a marked listener hears each node once, and other listeners only their own', checkOneCallOnEachNode);
+
+it('B10: a mutant that also sends an event to its own node dies', async () => {
+  const mutant = jest.spyOn(MessageBus.prototype, 'publish').mockImplementation(function (
+    this: MessageBus,
+    topic,
+    body,
+  ) {
+    for (const node of this.nodes()) this.post(node, topic, body);
+  });
+  await expect(checkOneCallOnEachNode().finally(() => mutant.mockRestore())).rejects.toHaveProperty(
+    'matcherResult',
+  );
 });
 
 it('B10: the events of a node keep their order across patterns, with the values of the moment of emit()', async () => {

@@ -126,7 +126,7 @@ it('N17: the only node begins its leader work once, and after its migration', as
   expect(lines.slice(3).sort()).toEqual(['leadershipAcquired', 'ship', 'storeReady']);
 });
 
-it('N17: listeners hear nothing during the migration, and then the state that a new node finds', async () => {
+async function checkHeldListeners(): Promise<void> {
   await start();
   const [first, last] = [cluster.node('node-1'), cluster.node('node-3')];
   await cluster.finish(first.store.set('limit', 1));
@@ -150,6 +150,18 @@ it('N17: listeners hear nothing during the migration, and then the state that a 
   await cluster.advance(1_000);
   expect(logOf('node-3').sort().join(' ')).toBe(
     'groupJoined init nodeUp nodeUp observed observed storeReady storeWritten subscription',
+  );
+}
+
+it(
+  'N17: listeners hear nothing during the migration, and then the state that a new node finds',
+  checkHeldListeners,
+);
+
+it('N17: a mutant that keeps no events for the listeners dies', async () => {
+  const mutant = jest.spyOn(ClusterEvents.prototype, 'beginHold').mockReturnValue();
+  await expect(checkHeldListeners().finally(() => mutant.mockRestore())).rejects.toHaveProperty(
+    'matcherResult',
   );
 });
 

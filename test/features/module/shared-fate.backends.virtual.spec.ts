@@ -12,6 +12,7 @@ import {
   type NodeDownEvent,
 } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import { ClusterRuntime } from '../../../libs/core/src/nest/lifecycle/cluster-runtime.js';
 
 let cluster: ClusterTestingModule;
 let heard: string[];
@@ -72,12 +73,23 @@ it('N16: after a bootstrap hook has failed, the node has left', async () => {
   expect(heard.filter((each) => each.startsWith('node-3'))).toEqual(['node-3 left', 'node-3 left']);
 });
 
-it('N16: the only node begins no leader work after its start has failed', async () => {
+async function checkFailedLoneStart(): Promise<void> {
   await start(1);
   const hooks = { onApplicationBootstrap: () => Promise.reject(new Error('no such table')) };
   await expect(restartLast(hooks)).rejects.toThrow('no such table');
   await cluster.advance(60_000);
   expect(heard).toEqual([]);
+}
+
+it('N16: the only node begins no leader work after its start has failed', checkFailedLoneStart);
+
+it('N16: a mutant that stays after a failed start dies', async () => {
+  const mutant = jest
+    .spyOn(ClusterRuntime.prototype as unknown as { leaveAfterFailure(): Promise<void> }, 'leaveAfterFailure')
+    .mockResolvedValue();
+  await expect(checkFailedLoneStart().finally(() => mutant.mockRestore())).rejects.toHaveProperty(
+    'matcherResult',
+  );
 });
 
 // Nest 12 catches the errors of these hooks, but not that of an accessor. It then skips all further hooks, as Nest 11 does.

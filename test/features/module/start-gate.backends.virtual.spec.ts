@@ -11,6 +11,7 @@ import {
   OnClusterMessage,
 } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import { PeerWait } from '../../../libs/core/src/nest/bus/peer-wait.js';
 import { itOnMesh } from '../../support/backend.js';
 
 type Call = (replica: Replica) => unknown;
@@ -77,7 +78,7 @@ const askNames = async ({ bus }: Replica) => {
   return [...answers.map(({ answer }) => answer).sort(), ...missing];
 };
 
-it('N15: each asynchronous call of a bootstrap hook has the result that it has later', async () => {
+async function checkCallsOfHook(): Promise<void> {
   const keys = ['a', 'b', 'c', 'd', 'e', 'f'];
   const bootstrap = (replica: Replica) =>
     Promise.all([
@@ -102,6 +103,15 @@ it('N15: each asynchronous call of a bootstrap hook has the result that it has l
     'locked',
     [],
   ]);
+}
+
+it('N15: each asynchronous call of a bootstrap hook has the result that it has later', checkCallsOfHook);
+
+itOnMesh('N15: a mutant whose requests do not wait dies', async () => {
+  const mutant = jest.spyOn(PeerWait.prototype, 'isDue').mockReturnValue(false);
+  await expect(checkCallsOfHook().finally(() => mutant.mockRestore())).rejects.toHaveProperty(
+    'matcherResult',
+  );
 });
 
 it('N15: ask() rejects before the join', async () => {
