@@ -14,7 +14,7 @@ async function start() {
     ms: performance.now() - begin,
     cpuMs: (user + system) / 1_000,
     mb: process.resourceUsage().maxRSS / 1_000,
-    size: store.size,
+    size: store.ready ? store.size : 0,
   };
 }
 

@@ -96,7 +96,12 @@ const FLOODS = {
 
 const ACTS = {
   floods: () => Object.keys(FLOODS),
-  state: () => ({ isLeader: leadership.isLeader(), token: leadership.token, size: store.size, job }),
+  state: () => ({
+    isLeader: leadership.isLeader(),
+    token: leadership.token,
+    size: store.ready ? store.size : 0,
+    job,
+  }),
   /** A new cluster grants its first lock only after a wait. */
   start: () =>
     locks

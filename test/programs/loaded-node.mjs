@@ -123,7 +123,7 @@ const acts = {
   recovery: (mode) => store.setRecovery(mode),
   crons: (call, ...args) => app.get(ClusterCrons)[call](...args),
   stepDown: () => leadership.stepDown(),
-  size: () => store.size,
+  size: () => (store.ready ? store.size : 0),
   clear: () => store.clear(),
   create: (key, value) => store.update(key, () => value),
   store: (method, ...args) => store[method](...args),

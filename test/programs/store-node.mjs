@@ -83,7 +83,6 @@ const acts = {
     self: cluster.self.name,
     incarnation: cluster.self.incarnation,
     state: cluster.state,
-    size: store.size,
     ...store.status,
   }),
   /** Processor time of this process so far, in milliseconds. */

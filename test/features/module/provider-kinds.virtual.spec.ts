@@ -1,6 +1,7 @@
 /** Each decorator on each kind of provider: it works, or a message says why not (N4). */
 import { Logger, Scope, type ModuleMetadata, type Provider, type Type } from '@nestjs/common';
 import { LazyModuleLoader } from '@nestjs/core';
+import { OnEvent } from '@nestjs/event-emitter';
 import * as core from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 
@@ -18,6 +19,10 @@ const WITH_ARGUMENTS: Decorators = {
   ClusterCron: core.ClusterCron('* * * * * *'),
   OnClusterSchedule: core.OnClusterSchedule('mail'),
   OnClusterMessage: core.OnClusterMessage('news'),
+  OnEveryNode: (target, key, method) => {
+    OnEvent('news')(target, key, method);
+    core.OnEveryNode()(target, key, method);
+  },
   OnClusterEvent: core.OnClusterEvent('nodeUp'),
 };
 const OF_EVENTS: Decorators = Object.fromEntries(
@@ -130,6 +135,7 @@ describe.each([
     await cluster.finish(Promise.resolve(onFollower?.['forwarded']?.()));
     await cluster.finish(leader.get(core.ClusterCrons).schedule('mail', { name: 'one', delay: 1 }));
     leader.get(core.ClusterBus).publish('news', 1);
+    leader.get(core.ClusterBus).publish('nest-cluster:event:news', []);
     await cluster.advance(3_000);
     emitEvents();
     await cluster.advance(10);
