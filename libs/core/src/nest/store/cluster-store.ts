@@ -53,6 +53,8 @@ import type { WithDurations } from '../../ports/duration-options.js';
 const SET_OPTIONS = ['ttl', 'ttlMs', 'keepTtl', 'ack', 'lifetime', 'if'];
 /** So many writes of this size as `store.writesMax` allows fit into any heap, so the frequent ones need no admission. In bytes. */
 const SMALL_BYTES = 256;
+/** A value waits as text, and again as the bytes for a link or an engine. */
+const WRITE_COPIES = 2;
 /** Each caller of `update()` gets a decoded value of its own, which is about so many times as large as the encoded one. */
 const DECODED_FACTOR = 4;
 /** The entries of `ClusterLockStore`. */
@@ -124,7 +126,7 @@ export class ClusterStore extends ReadableStore {
       if (keepTtl !== undefined && flagOption('keepTtl', keepTtl, false)) {
         this.checkRoom('update', key);
         const kept = this.budget.admit(key, value);
-        return this.admit('update', key, kept.byteLength, () =>
+        return this.admit('update', key, WRITE_COPIES * kept.byteLength, () =>
           this.writeKeepingTtl(key, kept, { ...options, keepTtl: false }),
         );
       }
@@ -138,7 +140,13 @@ export class ClusterStore extends ReadableStore {
         this.checkRoom('conditional', key);
         const encoded = this.budget.admit(key, value);
         const write = (): Promise<number> => this.writeIf(key, encoded, ttl, revision);
-        return this.admit('conditional', key, encoded.byteLength, write, revision === 'absent');
+        return this.admit(
+          'conditional',
+          key,
+          WRITE_COPIES * encoded.byteLength,
+          write,
+          revision === 'absent',
+        );
       }
       const provider = this.access.running();
       if (lifetime !== undefined) {
@@ -155,7 +163,7 @@ export class ClusterStore extends ReadableStore {
       const mustDefer = this.access.mustDeferWrite(!writes.writesWithoutCopy);
       if (!mustDefer && (level === 'local' || stored.byteLength <= SMALL_BYTES) && writes.storesAtOnce(key))
         return writes.write(provider, key, stored, ttlMs, level);
-      return this.admit(this.budget.kindOf(key), key, stored.byteLength, () =>
+      return this.admit(this.budget.kindOf(key), key, WRITE_COPIES * stored.byteLength, () =>
         mustDefer
           ? this.defer(() => writes.write(provider, key, this.budget.admit(key, stored), ttlMs, level))
           : writes.write(provider, key, stored, ttlMs, level),
