@@ -121,6 +121,19 @@ describe('a server that takes batches', () => {
   });
 });
 
+it('a node refuses its 101st election on etcd (L17)', async () => {
+  const server = new MemoryLeaseServer();
+  cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    nodes: 1,
+    module: (node) => ({ imports: [node] }),
+    options: { leadership: registerLease('etcd-lease', () => server) },
+  });
+  const [{ leadership }] = cluster.nodes as unknown as [TestNode];
+  for (let at = 0; at < 100; at++) leadership.election(`tenant-${at}`);
+  expect(() => leadership.election('further')).toThrow(/candidate in 100 elections already/);
+});
+
 describe.each([
   ['in a mesh', {}],
   ['on an engine', { engine: true }],

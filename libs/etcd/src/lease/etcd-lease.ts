@@ -11,6 +11,7 @@ import {
   type LeaseServer,
   type WithDurations,
 } from '@nest-cluster/core';
+import { ConcurrencyLimit } from '@nest-cluster/core/engine';
 import { leaseTiming } from '@nest-cluster/core/engine';
 import { Gateway, type EtcdAccess } from '../api/gateway.js';
 import { folderOf } from '../api/keys.js';
@@ -38,11 +39,19 @@ export function etcdLeaseServer(
 }
 
 export function leasesIn(gateway: EtcdAccess, folder: string, leaseMs: number): LeaseServer {
+  // Each watch begins with a request. Those of the elections take turns, so that the cluster's lease never waits behind them all (L17).
+  const lane = new ConcurrencyLimit(1);
+  const named: EtcdAccess = {
+    call: (path, body, signal, timeoutMs) =>
+      lane.run(() => gateway.call(path, body, signal, timeoutMs), signal),
+    callOnce: (path, body, signal) => gateway.callOnce(path, body, signal),
+    watch: (request, silenceMs, signal) => gateway.watch(request, silenceMs, signal),
+  };
   return {
     leaseMs,
     register: (election) => {
       const key = election === undefined ? 'leader' : `elections/${election}`;
-      return new EtcdRegister(gateway, folder + key, leaseMs);
+      return new EtcdRegister(election === undefined ? gateway : named, folder + key, leaseMs);
     },
     elections: electionKeys(gateway, `${folder}elections/`),
   };

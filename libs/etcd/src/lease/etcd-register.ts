@@ -30,19 +30,9 @@ export class EtcdRegister implements LeaseRegister {
    * several servers, so the key may already contain the new record.
    */
   async write(change: LeaseChange, signal: AbortSignal): Promise<LeaseRecord | 'conflict'> {
-    const { key } = this;
     const text = leaseToText(change);
-    const isUnchanged =
-      change.base === null
-        ? { key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }
-        : { key, target: 'VALUE', result: 'EQUAL', value: toBase64(change.base.version) };
-    const body = {
-      compare: [isUnchanged],
-      success: [{ request_put: { key, value: toBase64(text) } }],
-      failure: [{ request_range: { key } }],
-    };
-    const { succeeded, responses } = await this.gateway.call('/v3/kv/txn', body, signal);
-    return succeeded === true || currentText(responses) === text ? leaseFromText(text) : 'conflict';
+    const answer = await this.gateway.call('/v3/kv/txn', replacementOf(this.key, change, text), signal);
+    return hasStored(answer, text) ? leaseFromText(text) : 'conflict';
   }
 
   /** The leader changes the key five times per lease, so a silent watch has probably lost its connection. */
@@ -52,7 +42,24 @@ export class EtcdRegister implements LeaseRegister {
   }
 }
 
-function currentText(responses: unknown): string | undefined {
+/** The transaction that stores this text if the key still has the base of the change. */
+export function replacementOf(key: string, change: LeaseChange, text: string): object {
+  const isUnchanged =
+    change.base === null
+      ? { key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }
+      : { key, target: 'VALUE', result: 'EQUAL', value: toBase64(change.base.version) };
+  return {
+    compare: [isUnchanged],
+    success: [{ request_put: { key, value: toBase64(text) } }],
+    failure: [{ request_range: { key } }],
+  };
+}
+
+export function hasStored(answer: unknown, text: string): boolean {
+  return isRecord(answer) && (answer['succeeded'] === true || currentText(answer['responses']) === text);
+}
+
+export function currentText(responses: unknown): string | undefined {
   const first: unknown = Array.isArray(responses) ? responses[0] : undefined;
   const range = isRecord(first) ? first['response_range'] : undefined;
   return isRecord(range) ? valuesIn(range)[0] : undefined;

@@ -156,7 +156,7 @@ export function leaseServerConformance(
       const requests = [
         { election: 'outdated', change: changeOf(outdated, era) },
         { election: 'taken', change: changeOf(null, era) },
-        { election: 'early', change: changeOf(early ?? null, 'another era') },
+        { election: 'early', change: changeOf(era === undefined ? null : (early ?? null), 'another era') },
         { election: 'gone', change: changeOf(outdated, era) },
         { election: 'current', change: changeOf(current ?? null, era), isQuiet: true },
         { election: 'new "\\ \0 \ud800', change: changeOf(null, era) },

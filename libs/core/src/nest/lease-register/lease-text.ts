@@ -70,7 +70,7 @@ export function leaseFromText(text: string, version: string = text): LeaseRecord
 }
 
 /** One answer of `exchange()`. A foreign record fails only the request for its own election. */
-export function leaseStateFromText(text: string | undefined, era: string): LeaseState | Error {
+export function leaseStateFromText(text: string | undefined, era?: string): LeaseState | Error {
   try {
     return { era, lease: text === undefined ? null : leaseFromText(text) };
   } catch (error) {
