@@ -5,6 +5,7 @@ import {
   ClusterBus,
   ClusterCrons,
   ClusterLocks,
+  type ClusterMessage,
   ClusterStore,
   keyOf,
   LEADER,
@@ -20,6 +21,7 @@ let calls: { readonly init?: Call; readonly bootstrap?: Call } = {};
 @Injectable()
 class Replica {
   result: unknown;
+  readonly notes: unknown[] = [];
 
   constructor(
     readonly cluster: Cluster,
@@ -40,6 +42,12 @@ class Replica {
   @OnClusterMessage('name')
   tellName() {
     return this.cluster.self.name;
+  }
+
+  @OnClusterMessage('note')
+  note({ body }: ClusterMessage) {
+    this.notes.push(body);
+    return body;
   }
 
   private async make(call: Call) {
@@ -112,6 +120,32 @@ itOnMesh('N15: a mutant whose requests do not wait dies', async () => {
   await expect(checkCallsOfHook().finally(() => mutant.mockRestore())).rejects.toHaveProperty(
     'matcherResult',
   );
+});
+
+it('N15: a request that waits has the body of the moment of its call', async () => {
+  const bootstrap = ({ bus }: Replica) => {
+    const body = { page: 1 };
+    const byKey = bus.request(keyOf('a'), 'note', body);
+    body.page = 2;
+    const byName = bus.request('node-1', 'note', body);
+    body.page = 3;
+    const ofAll = bus.ask('note', body).then(({ answers }) => answers[0]?.answer);
+    body.page = 4;
+    return Promise.all([byKey, byName, ofAll]);
+  };
+  expect(await restartWith({ bootstrap })).toEqual([{ page: 1 }, { page: 2 }, { page: 3 }]);
+});
+
+it('N15: a request to a known node does not wait, so no later message overtakes it', async () => {
+  const bootstrap = async ({ bus, notes }: Replica) => {
+    const answer = bus.request('node-3', 'note', 'first');
+    bus.send('node-3', 'note', 'second');
+    await answer;
+    return notes;
+  };
+  const notes = await restartWith({ bootstrap });
+  await cluster.advance(500);
+  expect(notes).toEqual(['first', 'second']);
 });
 
 it('N15: ask() rejects before the join', async () => {

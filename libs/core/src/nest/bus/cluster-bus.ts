@@ -226,15 +226,15 @@ export class ClusterBus<Topics extends object = object> {
     return this.turn.run(async () => {
       checkTopic(topic);
       const limits = requestLimits(options);
-      const { timeoutMs, signal } = this.peerWait.isDue(topic)
-        ? await this.peerWait.wait(topic, limits)
-        : limits;
+      const mustWait = this.peerWait.isDue(topic);
+      const sent = mustWait ? this.bus().copyBody(body) : body;
+      const { timeoutMs, signal } = mustWait ? await this.peerWait.wait(topic, limits) : limits;
       const bus = this.bus();
       const answers: { node: string; answer: AnswerOf<Topics, Topic> }[] = [];
       const missing: { node: string; error: unknown }[] = [];
       const askOne = async (to: NodeInfo): Promise<void> => {
         try {
-          const answer = await bus.request({ to, topic, timeoutMs, signal }, body, BY_NAME);
+          const answer = await bus.request({ to, topic, timeoutMs, signal }, sent, BY_NAME);
           answers.push({ node: to.name, answer: answer as AnswerOf<Topics, Topic> });
         } catch (error) {
           if (isBodyError(error)) throw error;
@@ -361,9 +361,12 @@ export class ClusterBus<Topics extends object = object> {
       const data = this.node.running?.data;
       return !data?.isMember || (typeof target === 'string' && data.bus.node(target) !== undefined);
     };
+    // A later message of this topic would overtake even a wait that ends at once.
+    if (this.peerWait.isEmpty && isKnown()) return this.routeNow(target, topic, body, limits, take);
+    const sent = this.bus().copyBody(body);
     return this.peerWait
       .wait(topic, limits, { isKnown, share: target instanceof KeyTarget ? KEY_WAIT_SHARE : 1 })
-      .then((left) => this.routeNow(target, topic, body, left, take));
+      .then((left) => this.routeNow(target, topic, sent, left, take));
   }
 
   private routeNow(

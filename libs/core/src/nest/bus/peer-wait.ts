@@ -22,10 +22,14 @@ export class PeerWait {
     private readonly refused: () => void,
   ) {}
 
+  get isEmpty(): boolean {
+    return this.waiting === 0;
+  }
+
   /** A call also takes its turn behind those that still wait. */
   isDue(topic: string): boolean {
     const { gate, state, shutdown } = this.node;
-    if (this.waiting === 0 && gate.has('peers')) return false;
+    if (this.isEmpty && gate.has('peers')) return false;
     return state === 'member' && !shutdown.hasBegun && !isHousekeeping(topic) && gate.canWait;
   }
 

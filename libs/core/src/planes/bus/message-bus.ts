@@ -173,6 +173,11 @@ export class MessageBus {
     this.early?.keep(this.message(topic, body), name);
   }
 
+  /** For a request that is sent later, because its caller may change the body meanwhile. Throws for one that cannot be sent. */
+  copyBody(body: unknown): unknown {
+    return new StoreValue(joinParts(this.encode(body))).copy();
+  }
+
   /** Rejects with the error codes of B2. */
   request(ask: Ask, body: unknown, route: RequestRoute): Promise<unknown> {
     const { to, topic } = ask;
