@@ -60,3 +60,10 @@ it('N16: the node of a microservice leaves if its port is taken', async () => {
   await time.advance(15_000);
   expect(app.get(Cluster).isStarted).toBe(false);
 });
+
+it('N16: the node stays if the HTTP server itself is told to listen on another port', async () => {
+  const app = await failToListen();
+  await once((app.getHttpServer() as Server).listen(0, HOST), 'listening');
+  await time.advance(15_000);
+  expect(app.get(Cluster).isStarted).toBe(true);
+});

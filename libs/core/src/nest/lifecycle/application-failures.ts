@@ -10,8 +10,8 @@ export interface FailureListener {
   failed(phase: 'start' | 'shutdown'): Promise<void>;
   /** A server is about to listen. An error keeps it from that. */
   listens(): void;
-  /** The server could not listen. The application may try again. */
-  couldNotListen(): void;
+  /** The server could not listen. The application may try again, also with the server itself, which `isServing` then shows. */
+  couldNotListen(isServing?: () => boolean): void;
 }
 
 type Method = (this: object, ...args: unknown[]) => unknown;
@@ -31,18 +31,22 @@ export function watchFailures(modules: ModulesContainer, listener: FailureListen
     return reportIn('start')(call, each, application);
   });
   wrapMethod(http, 'init', reportIn('start'));
-  wrapMethod(http, 'listen', async (call, each) => {
+  wrapMethod(http, 'listen', async (call, each, application) => {
     each.listens();
     try {
       return await call();
     } catch (error) {
-      each.couldNotListen();
+      each.couldNotListen(() => isListening((application as NestApplication).getHttpServer()));
       throw error;
     }
   });
   // Nest 11 skips all further hooks after an error.
   for (const name of ['callDestroyHook', 'callBeforeShutdownHook', 'callShutdownHook'])
     wrapMethod(context, name, reportIn('shutdown'));
+}
+
+function isListening(server: unknown): boolean {
+  return isObject(server) && 'listening' in server && server.listening === true;
 }
 
 function reportIn(phase: 'start' | 'shutdown'): Around {

@@ -54,9 +54,9 @@ export class ClusterRuntime implements OnApplicationShutdown {
         this.cancelGivingUp?.();
         if (node.hasFailed) throw leftAfterFailure();
       },
-      couldNotListen: () => {
+      couldNotListen: (isServing) => {
         this.cancelGivingUp?.();
-        const giveUp = (): void => void this.leaveAfterFailure('start');
+        const giveUp = (): void => void (isServing?.() || this.leaveAfterFailure('start'));
         this.cancelGivingUp = runtimeOf(options).background(LISTEN_AGAIN_MS, giveUp);
       },
     });
