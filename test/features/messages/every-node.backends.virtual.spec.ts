@@ -11,6 +11,8 @@ import {
 } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { MessageBus } from '../../../libs/core/src/planes/bus/message-bus.js';
+// oxlint-disable-next-line import/default -- what a CommonJS file exports is its default export
+import bundledStorages from '../../../libs/core/src/nest/transformer/bundled-storages.cjs';
 
 class OrderPlaced {
   readonly describe = () => `order ${this.id}`;
@@ -20,6 +22,20 @@ class OrderPlaced {
   ) {}
 }
 class CacheCleared {}
+class User {
+  name = 'ada';
+  passwordHash = 'secret';
+}
+
+// The registry of class-transformer after `@Exclude()` on `User.passwordHash`.
+const REGISTRY = {
+  _excludeMetadatas: new Map([[User, new Map([['passwordHash', {}]])]]),
+  _exposeMetadatas: new Map(),
+  _transformMetadatas: new Map(),
+  _typeMetadatas: new Map(),
+  getStrategy: () => 'none',
+  getExcludedProperties: () => ['passwordHash'],
+};
 
 @Injectable()
 class Listeners {
@@ -61,7 +77,10 @@ class Listeners {
 }
 
 let cluster: ClusterTestingModule | undefined;
-afterEach(() => cluster?.close());
+afterEach(() => {
+  bundledStorages.length = 0;
+  return cluster?.close();
+});
 
 async function start(providersOf: (name: string) => Provider[] = () => [Listeners], wildcard = true) {
   const started = (cluster = await ClusterTestingModule.start({
@@ -115,6 +134,13 @@ it('B10: the events of a node keep their order across patterns, with the values 
   emitter.emit('order.line.added', 'no match');
   emitter.emit('order.paid');
   expect((await read('node-2')).everywhere).toEqual([[{ id: 1 }], ['clear', {}], ['clear', 'ada'], []]);
+});
+
+it('B10: an entity keeps its class, by which the serializer of another node finds its excluded fields', async () => {
+  bundledStorages.push({ defaultMetadataStorage: REGISTRY });
+  const { read, emitter } = await start();
+  emitter.emit('user.created', { user: new User() });
+  expect((await read('node-2')).everywhere).toEqual([['clear', { user: expect.any(User) }]]);
 });
 
 it('B10: without the option wildcard, a star is only a character', async () => {

@@ -3,8 +3,8 @@ import { handles } from '../events/handler.decorators.js';
 
 /**
  * A method with `@OnEvent()` also hears the events that other nodes emit, each at most once. It gets copies of their arguments, in
- * which instances of classes are plain objects. An event of this node reaches it as before, with the original objects. Listeners
- * without this decorator hear only their own node.
+ * which instances of classes are plain objects, unless they have decorators of class-transformer. An event of this node reaches it as
+ * before, with the original objects. Listeners without this decorator hear only their own node.
  *
  * @example
  * ```ts

@@ -40,6 +40,11 @@ export class ResultCodec {
     this.registries = findRegistries();
   }
 
+  /** False if no instance can have a decorator of class-transformer. */
+  get hasClasses(): boolean {
+    return this.registries.flatMap(tablesOf).some(({ size }) => size > 0) || hasHiddenRegistry();
+  }
+
   encode(value: unknown): Returned {
     const result = plainBody(value);
     const instances: Instance[] = [];

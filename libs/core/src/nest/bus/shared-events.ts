@@ -15,6 +15,7 @@ import { checkTopic } from './arguments.js';
 import type { ClusterBus } from './cluster-bus.js';
 import type { ClusterMessage } from './cluster-message.js';
 import { EmitterTap, type Emitter } from './emitter-tap.js';
+import { ResultCodec, type Returned } from './forwarded-results.js';
 import { topicHandler } from './topic-handler.js';
 import { tracedCall } from './traced-message.js';
 
@@ -29,6 +30,8 @@ export class SharedEvents {
   private readonly taps: EmitterTap[] = [];
   /** The patterns that are sent, each with the time of its last error in the log. */
   private patterns = new Map<string, number>();
+  /** Made at the first event, because it loads class-transformer. */
+  private codec: ResultCodec | undefined;
 
   constructor(
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
@@ -52,9 +55,10 @@ export class SharedEvents {
   private connect(label: string, { instance, method }: HandlerTarget): HandlerEnds {
     const { bus } = this;
     const name = declarationOf(method)?.name ?? '';
-    const call = bus.gate.guard(({ body, isRequest }: ClusterMessage) =>
-      Array.isArray(body) && !isRequest ? callMethod(instance, name, withBuffers(body)) : undefined,
-    );
+    const call = bus.gate.guard(({ body, isRequest }: ClusterMessage) => {
+      const args = isRequest ? undefined : this.decodeArguments(body);
+      return Array.isArray(args) ? callMethod(instance, name, withBuffers(args)) : undefined;
+    });
     const ends = this.readPatterns(label, method).map((pattern) => {
       const subscription = { type: 'message', topic: EVENTS + pattern, concurrency: CONCURRENCY } as const;
       checkTopic(subscription.topic);
@@ -94,7 +98,9 @@ export class SharedEvents {
     const { node, runtime, events } = this.bus;
     const topic = EVENTS + pattern;
     try {
-      tracedCall('publish', topic, () => node.started().data.bus.publish(topic, args, false));
+      tracedCall('publish', topic, () =>
+        node.started().data.bus.publish(topic, this.encodeArguments(args), false),
+      );
     } catch (error) {
       if (runtime.mono() >= (this.patterns.get(pattern) ?? -Infinity) + LOG_MS) {
         this.patterns.set(pattern, runtime.mono());
@@ -104,6 +110,18 @@ export class SharedEvents {
       }
       events.emitFailure(error, 'message', '@OnEveryNode()', pattern);
     }
+  }
+
+  /** A listener may pass an entity on to its clients, and Nest's serializer finds `@Exclude()` only by the class (N11). */
+  private encodeArguments(args: unknown[]): unknown[] | Returned {
+    const codec = (this.codec ??= new ResultCodec());
+    const returned = codec.hasClasses ? codec.encode(args) : undefined;
+    return returned?.instances.length ? returned : args;
+  }
+
+  private decodeArguments(body: unknown): unknown {
+    const hasInstances = isObject(body) && 'instances' in body;
+    return hasInstances ? (this.codec ??= new ResultCodec()).decode(body as Returned) : body;
   }
 }
 

@@ -10,6 +10,7 @@ let isFound: boolean | undefined;
 
 /** Reads the main file and the application's CommonJS files, once. */
 export function hasBundledTransformer(): boolean {
+  if (isFound !== undefined) return isFound;
   const { cache, resolve } = createRequire(process.execPath);
   const hasRegistry = (file: string): boolean => {
     try {
@@ -19,7 +20,7 @@ export function hasBundledTransformer(): boolean {
       return false;
     }
   };
-  return (isFound ??= [
+  return (isFound = [
     ...process.argv.slice(1, 2),
     ...Object.keys(cache).filter((file) => !INSTALLED.test(file)),
   ].some(hasRegistry));
