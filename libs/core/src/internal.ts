@@ -177,3 +177,8 @@ export { findCronState, JobStatus } from './nest/crons/reporting/job-status.js';
 export { RunSearch } from './nest/crons/history/run-search.js';
 export { RUN_RESULTS, shortenMessage } from '@nest-cluster/protocol';
 export { fromJson, toJson } from './nest/store/backup/json-value.js';
+// For mutants and stand-ins in tests.
+export { MessageBus } from './planes/bus/message-bus.js';
+export { PeerWait } from './nest/bus/peer-wait.js';
+export { ClusterRuntime } from './nest/lifecycle/cluster-runtime.js';
+export { default as bundledStorages } from './nest/transformer/bundled-storages.cjs';

@@ -10,9 +10,7 @@ import {
   OnHandlerFailed,
 } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { MessageBus } from '../../../libs/core/src/planes/bus/message-bus.js';
-// oxlint-disable-next-line import/default -- what a CommonJS file exports is its default export
-import bundledStorages from '../../../libs/core/src/nest/transformer/bundled-storages.cjs';
+import { bundledStorages, MessageBus } from '@nest-cluster/core/internal';
 
 class OrderPlaced {
   readonly describe = () => `order ${this.id}`;
@@ -141,6 +139,21 @@ it('B10: an entity keeps its class, by which the serializer of another node find
   const { read, emitter } = await start();
   emitter.emit('user.created', { user: new User() });
   expect((await read('node-2')).everywhere).toEqual([['clear', { user: expect.any(User) }]]);
+});
+
+it('N11: the bus refuses an entity with an excluded field, in a message and in an answer', async () => {
+  bundledStorages.push({ defaultMetadataStorage: REGISTRY });
+  await start();
+  const [asking, answering] = ['node-1', 'node-2'].map((name) => cluster!.node(name).get(ClusterBus)) as [
+    ClusterBus,
+    ClusterBus,
+  ];
+  const refusal = /instance of User, but @Exclude\(\) would not hide its field passwordHash/;
+  expect(() => asking.publish('user', [{ user: new User() }])).toThrow(refusal);
+  answering.handle('user', ({ body }) => Object.assign(new User(), body));
+  const ask = (fields: object) => cluster!.finish(asking.request('node-2', 'user', fields));
+  await expect(ask({})).rejects.toThrow(refusal);
+  expect(await ask({ passwordHash: undefined })).toEqual({ name: 'ada' });
 });
 
 it('B10: without the option wildcard, a star is only a character', async () => {

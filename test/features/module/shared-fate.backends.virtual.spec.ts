@@ -12,7 +12,7 @@ import {
   type NodeDownEvent,
 } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { ClusterRuntime } from '../../../libs/core/src/nest/lifecycle/cluster-runtime.js';
+import { ClusterRuntime } from '@nest-cluster/core/internal';
 
 let cluster: ClusterTestingModule;
 let heard: string[];

@@ -12,7 +12,7 @@ import {
   OnClusterMessage,
 } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { PeerWait } from '../../../libs/core/src/nest/bus/peer-wait.js';
+import { PeerWait } from '@nest-cluster/core/internal';
 import { itOnMesh } from '../../support/backend.js';
 
 type Call = (replica: Replica) => unknown;

@@ -47,7 +47,7 @@ export { RegisterDriver, type RegisterNews } from './registers/register-driver.j
 export { ReplicaDriver, type ReplicaNews } from './data-plane/replica-driver.js';
 export { MachineDriver, Stepper, type DrivenReplica } from './machine-driver.js';
 export { NodeDriver, type DrivenMachine } from './control-plane/node-driver.js';
-export { decodeMessage } from '../wire/index.js';
+export { decodeMessage, setInstanceCheck } from '../wire/index.js';
 export { BEHIND_ALL, drawRandom } from './control-plane/identity.js';
 export { MemoryNetwork } from './memory-network.js';
 export { createTcpTransport, type TcpTransportOptions } from '../wire/index.js';

@@ -1,5 +1,5 @@
 // Links between nodes: codecs, limits and authentication.
-export { encodeBody } from './codecs/body.js';
+export { encodeBody, setInstanceCheck } from './codecs/body.js';
 export {
   TOPIC_BYTES_MAX,
   ROUTE_KEY_BYTES_MAX,

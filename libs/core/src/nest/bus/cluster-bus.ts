@@ -6,6 +6,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Observable } from 'rxjs';
 import { ClusterError, type NodeInfo } from '@nest-cluster/protocol';
 import {
+  setInstanceCheck,
   AwaitedWrites,
   EphemeralEntries,
   readStream,
@@ -20,6 +21,7 @@ import type { ClusterEvents } from '../events/cluster-events.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
+import { refuseExcludedFields } from '../transformer/excluded-fields.js';
 import { LoopBudget } from '../loop-budget.js';
 import {
   checkHandler,
@@ -106,6 +108,7 @@ export class ClusterBus<Topics extends object = object> {
     /** @internal */
     @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
   ) {
+    setInstanceCheck(refuseExcludedFields);
     this.turn = new LoopBudget(runtime);
     this.handlers = new TopicHandlers(entries, {
       busy: () => limits.refused('messages'),

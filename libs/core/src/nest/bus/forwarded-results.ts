@@ -7,6 +7,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { plainBody } from '../../planes/index.js';
 import { isObject } from '../../ports/unknown-value.js';
 import { classesOf, type Class } from '../methods.js';
+import { findRegistry, listExcluded } from '../transformer/excluded-fields.js';
 import {
   findRegistries,
   hasHiddenRegistry,
@@ -30,8 +31,6 @@ interface Instance {
   readonly excluded: readonly string[];
 }
 
-const CLASS_TO_PLAIN = 1;
-
 export class ResultCodec {
   private readonly registries: readonly TransformerRegistry[];
 
@@ -53,12 +52,12 @@ export class ResultCodec {
       index++;
       // Names are compared, because Jest gives a test its own built-in classes.
       if (!isObject(original) || nameClass(original) === nameClass(copy)) return;
-      const type = classesOf(original).find((each) => this.findRegistry(each));
+      const type = classesOf(original).find((each) => findRegistry(this.registries, each));
       if (type)
         instances.push({
           index,
           className: 'toJSON' in original ? null : type.name,
-          excluded: this.listExcluded(copy, type),
+          excluded: listExcluded(this.registries, copy, type),
         });
       else if (hasHiddenRegistry())
         throw new ClusterError(
@@ -80,23 +79,11 @@ export class ResultCodec {
     for (const { index, className, excluded } of instances) {
       const [object = {}, type] = [objects[index], byName.get(className)];
       // Another version of the application, or its minifier, may have given this name to a class that hides other fields.
-      const hidden = type ? this.listExcluded(object, type) : [];
+      const hidden = type ? listExcluded(this.registries, object, type) : [];
       for (const field of excluded) if (!hidden.includes(field)) Reflect.deleteProperty(object, field);
       if (type) Object.setPrototypeOf(object, type.prototype);
     }
     return result;
-  }
-
-  private findRegistry(type: Class): TransformerRegistry | undefined {
-    return this.registries.find((registry) => tablesOf(registry).some((table) => table.has(type)));
-  }
-
-  private listExcluded(copy: object, type: Class): readonly string[] {
-    const registry = this.findRegistry(type);
-    const excluded = registry?.getExcludedProperties(type, CLASS_TO_PLAIN) ?? [];
-    if (registry?.getStrategy(type) !== 'excludeAll') return excluded;
-    const exposed = registry.getExposedProperties(type, CLASS_TO_PLAIN);
-    return [...excluded, ...Object.keys(copy).filter((field) => !exposed.includes(field))];
   }
 }
 
