@@ -182,3 +182,4 @@ export { MessageBus } from './planes/bus/message-bus.js';
 export { PeerWait } from './nest/bus/peer-wait.js';
 export { ClusterRuntime } from './nest/lifecycle/cluster-runtime.js';
 export { default as bundledStorages } from './nest/transformer/bundled-storages.cjs';
+export { NamedLeases } from './nest/lease-register/named-leases.js';

@@ -1,6 +1,8 @@
 import { Injectable } from '@nestjs/common';
 import { LeaderOnly, registerLease, type LeaseServer } from '@nest-cluster/core';
+import { NamedLeases } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, MemoryLeaseServer, type TestNode } from '@nest-cluster/testing';
+import { checkRule } from '../store/rules.fixture.js';
 
 const FORGOTTEN_MS = 11 * 60_000;
 
@@ -102,23 +104,32 @@ describe('a server that takes batches', () => {
     }
   });
 
-  it('loses the record of an election without a candidate, whose tokens still grow (L3, L18)', async () => {
-    await start();
-    const [{ leadership }] = cluster.nodes as unknown as [TestNode];
-    for (const name of ['import', 'kept']) leadership.election(name);
-    await awaitLeader('import');
-    await cluster.finish(leadership.leaveElection('import'));
-    const kept = (await awaitLeader('kept')).leadership.election('kept').token;
-    // As from a leader whose clock was a year ahead.
-    const token = kept + 365 * 86_400_000;
-    memory.server.register('import').edit({ token });
-    await cluster.advance(FORGOTTEN_MS);
-    expect(memory.server.register('import').state().lease).toBeNull();
-    expect(leadership.election('kept').token).toBe(kept);
-    const election = leadership.election('import');
-    await awaitLeader('import');
-    expect(election.token).toBeGreaterThan(token);
-  });
+  checkRule(
+    'loses the record of an election without a candidate, whose tokens still grow (L3, L18)',
+    async () => {
+      await start();
+      const [{ leadership }] = cluster.nodes as unknown as [TestNode];
+      for (const name of ['import', 'kept']) leadership.election(name);
+      await awaitLeader('import');
+      await cluster.finish(leadership.leaveElection('import'));
+      const kept = (await awaitLeader('kept')).leadership.election('kept').token;
+      // As from a leader whose clock was a year ahead.
+      const token = kept + 365 * 86_400_000;
+      memory.server.register('import').edit({ token });
+      await cluster.advance(FORGOTTEN_MS);
+      expect(memory.server.register('import').state().lease).toBeNull();
+      expect(leadership.election('kept').token).toBe(kept);
+      const election = leadership.election('import');
+      await awaitLeader('import');
+      expect(election.token).toBeGreaterThan(token);
+    },
+    {
+      'the forgotten token is not read': async () =>
+        void jest
+          .spyOn(NamedLeases.prototype as unknown as { readFloor(): unknown }, 'readFloor')
+          .mockResolvedValue({ lease: null } as never),
+    },
+  );
 });
 
 it('a node refuses its 101st election on etcd (L17)', async () => {
@@ -136,7 +147,7 @@ it('a node refuses its 101st election on etcd (L17)', async () => {
 
 describe.each([
   ['in a mesh', {}],
-  ['on an engine', { engine: true }],
+  ['on an engine', { backend: 'engine' }],
 ] as const)('an election %s', (_, setup) => {
   beforeEach(async () => {
     cluster = await ClusterTestingModule.start({
