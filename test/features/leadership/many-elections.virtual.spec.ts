@@ -1,5 +1,11 @@
 import { Injectable } from '@nestjs/common';
-import { LeaderOnly, registerLease, type LeaseServer } from '@nest-cluster/core';
+import {
+  ClusterLeadership,
+  OnElectionAcquired,
+  LeaderOnly,
+  registerLease,
+  type LeaseServer,
+} from '@nest-cluster/core';
 import { NamedLeases } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, MemoryLeaseServer, type TestNode } from '@nest-cluster/testing';
 import { checkRule } from '../store/rules.fixture.js';
@@ -10,6 +16,19 @@ const FORGOTTEN_MS = 11 * 60_000;
 class Reports {
   @LeaderOnly('reports')
   write(): void {}
+}
+
+@Injectable()
+class Imports {
+  isDone = false;
+
+  constructor(private readonly leadership: ClusterLeadership) {}
+
+  @OnElectionAcquired('once:*')
+  async run({ election }: { election: string }): Promise<void> {
+    await this.leadership.leaveElection(election);
+    this.isDone = true;
+  }
 }
 
 let cluster: ClusterTestingModule;
@@ -153,7 +172,7 @@ describe.each([
     cluster = await ClusterTestingModule.start({
       time: 'virtual',
       ...setup,
-      module: (node) => ({ imports: [node], providers: [Reports] }),
+      module: (node) => ({ imports: [node], providers: [Reports, Imports] }),
     });
   });
 
@@ -191,6 +210,13 @@ describe.each([
     await cluster.advance(1_000);
     for (const node of cluster.nodes)
       expect(node.leadership.elections().map(({ name }) => name)).toEqual(['reports']);
+  });
+
+  it('can be left at once by its own handler', async () => {
+    const [node] = cluster.nodes as unknown as [TestNode];
+    node.leadership.election('once:1');
+    await cluster.advance(8_000);
+    expect(node.get(Imports).isDone).toBe(true);
   });
 
   it('that was left makes room for another one', async () => {

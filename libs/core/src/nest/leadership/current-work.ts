@@ -11,6 +11,8 @@ import { inCleanContext } from '../../ports/clean-context.js';
 export interface Fence {
   /** Throws if a successor may have begun. Undefined once the call has finished, because what it leaves behind is not its work. */
   check: (() => void) | undefined;
+  /** The election whose term the call belongs to. */
+  readonly owner?: object;
   isEnded?: boolean;
 }
 
@@ -112,6 +114,15 @@ export function keepOnlyWork<Result>(act: () => Result): Result {
 
 export function currentWork(owner: object): LeaderWork | undefined {
   return storage.getStore()?.works.get(owner);
+}
+
+/** Also true in a running handler of a term, which is fenced but is no piece of work. */
+export function isInsideWork(owner: object): boolean {
+  const context = storage.getStore();
+  return (
+    context?.works.has(owner) === true ||
+    (context?.fences ?? NO_FENCES).some((each) => each.owner === owner && !each.isEnded)
+  );
 }
 
 function extend(

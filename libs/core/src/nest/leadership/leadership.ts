@@ -293,6 +293,7 @@ export abstract class Leadership {
   /** @internal Refuses writes once the lease with this token has ended, and for a tick only when the next one is due too (X8). */
   createFence(token: number, isNextDue?: () => boolean): Fence {
     return {
+      owner: this,
       check: () => {
         if (this.holds(token) || isNextDue?.() === false) return;
         throw new ClusterError(

@@ -18,7 +18,8 @@ export type Limit = (typeof LIMITS)[number];
 
 const REFUSED: Readonly<Record<Exclude<Limit, 'store'>, string>> = {
   registers: 'conditional entries, exact rate limits or locks: there are too many, or too many calls wait',
-  writes: 'writes: too many wait for their acknowledgements or for the engine (store.writesMax)',
+  writes:
+    'writes: too many wait for their acknowledgements or for the engine (store.writesMax, or a quarter of the heap)',
   ephemeral: "members of groups and entries with lifetime 'node': no more fit",
   messages: 'messages or requests: too many wait for a slow node or handler, or for a leader',
   elections: 'elections by name: it is a candidate in too many',
