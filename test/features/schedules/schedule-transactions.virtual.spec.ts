@@ -199,6 +199,25 @@ describe('a new cluster', () => {
     ]);
   });
 
+  it('is indexed without the option if a node joins between the first term and the switch', async () => {
+    const engine = new MemoryEngine();
+    const connect = engine.connect.bind(engine);
+    engine.connect = (cluster) => {
+      const connection = connect(cluster);
+      // As on PostgreSQL and Redis.
+      Object.assign(connection.schedules!, { isDefault: true });
+      return connection;
+    };
+    engine.fault = ({ part }) => (part === 'schedules' ? { loses: 'request' } : undefined);
+    const first = await start({ engine });
+    await until('it leads', () => apps[0]!.get(Cluster).self.leader);
+    const second = await start({ engine });
+    await until('both are up', () => apps[0]!.get(Cluster).size.current === 2);
+    engine.fault = undefined;
+    for (const crons of [first, second]) await commit(crons, 'row');
+    expect(await listNames(second)).toEqual(['row']);
+  });
+
   it('keeps what a node without the option writes while the marker is on its way', async () => {
     const engine = new MemoryEngine();
     let other: Promise<ClusterCrons> | undefined;

@@ -42,8 +42,10 @@ export type FenceEffect =
 export class MeshFence {
   /** This node works only while it is `fenced`. */
   state: FenceState = 'unknown';
-  /** No leader and no earlier release had used the cluster when this node came. Undefined until it is `fenced`. */
+  /** The record said that the cluster was new when this node came. Undefined until it is `fenced`. */
   isNewCluster: boolean | undefined;
+  /** Monotonic time until which this node repeats that as the leader. Nodes that start together must all learn it (Q12). */
+  newUntil = -Infinity;
   private readAt = 0;
   private seen: { readonly mark: string; readonly at: number } | undefined;
   private quietMs = 0;
@@ -74,6 +76,7 @@ export class MeshFence {
 
   private judgeRecord(base: LeaseRecord | null, era: Era, mono: number): FenceEffect[] {
     if (base?.excludesMesh) {
+      if (this.isNewCluster === undefined && base.isFirst) this.newUntil = mono + this.leaseMs;
       this.isNewCluster ??= base.isFirst === true;
       return this.enterState('fenced');
     }

@@ -34,7 +34,7 @@ export interface LeaseRecord {
   readonly voters?: string | undefined;
   /** Nodes that talk only to this engine have written it. */
   readonly excludesMesh?: boolean;
-  /** It stands where there was no record, and no leader has replaced it. 0.8.0 does not note that. */
+  /** The cluster is new: this is its first record, or one of its first seconds. 0.8.0 does not note that. */
   readonly isFirst?: boolean;
   /** For the register: what it needs to replace this record. */
   readonly source?: unknown;
@@ -54,7 +54,7 @@ export interface LeaseChange {
   readonly durationMs: number;
   /** The record gets a format that no node of a mesh takes. */
   readonly excludesMesh?: boolean;
-  /** With `excludesMesh`: there was no record, so the cluster is new. */
+  /** With `excludesMesh`: the cluster is new. */
   readonly isFirst?: boolean;
   /** The list of voters: about 60 bytes for each. With a register that does not store it, the nodes are counted. */
   readonly voters?: string | undefined;

@@ -50,6 +50,7 @@ export class EngineNode implements Membership, Messaging {
       awaitJoin: (signal) => this.waitUntil(() => this.hasJoined, signal),
       awaitFence: (signal) =>
         this.waitUntil(() => (this.current?.fence.machine.state ?? 'unknown') !== 'unknown', signal),
+      isFounding: () => config.runtime.mono() < (this.current?.fence.machine.newUntil ?? -Infinity),
       applyWills: (lease) => this.current?.members.machine.applyWills(lease) ?? lease,
       watchFreed: (freed) => {
         this.freedListeners.add(freed);

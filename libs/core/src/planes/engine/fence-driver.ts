@@ -52,6 +52,8 @@ export interface Admission {
   awaitJoin(signal: AbortSignal): Promise<unknown>;
   /** Resolves when the fence has read a record; with true if it had to wait. A node that watched the lease earlier would pass for one that may lead (G12). */
   awaitFence(signal: AbortSignal): Promise<boolean>;
+  /** The cluster has begun less than a lease ago, as far as this node knows. */
+  isFounding(): boolean;
   noteMesh(): void;
   applyWills(lease: LeaseRecord): LeaseRecord;
   watchFreed(freed: () => void): Cancel;
@@ -111,7 +113,7 @@ function fenceRegister(register: LeaseRegister, excludesMesh: boolean, admission
     },
     write: async (change, signal) => {
       await admission.awaitJoin(signal);
-      return register.write({ ...change, excludesMesh }, signal);
+      return register.write({ ...change, excludesMesh, isFirst: admission.isFounding() }, signal);
     },
     watch:
       watch &&
