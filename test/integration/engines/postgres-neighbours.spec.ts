@@ -46,6 +46,17 @@ describePostgres('the neighbours of a cluster in PostgreSQL', () => {
   );
   afterAll(() => server.close());
 
+  it('let no cluster count as new after a lease was deleted, whose holder may not listen (G12)', async () => {
+    const { lease, lookout } = await start();
+    const [register, signal] = [lease.register(), signalOf(scope)];
+    const { era } = await register.read(signal);
+    expect(await lookout?.measureSolitude(signal)).toBeGreaterThan(0);
+    const holder = { name: 'mesh', incarnation: 'a' };
+    await register.write({ base: null, era, holder, token: 1, durationMs: 5_000 }, signal);
+    await admin('delete from nest_cluster_leases');
+    expect(await lookout?.measureSolitude(signal)).toBe(0);
+  });
+
   it.each(['shop', 'postgres'])(
     'gives later tables the grants of the first ones when %s starts',
     async (role) => {

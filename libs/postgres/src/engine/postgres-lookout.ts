@@ -3,13 +3,16 @@ import type { EngineLookout } from '@nest-cluster/core';
 import { orAborted } from '@nest-cluster/core/engine';
 import { isListenedTo, lockKeysOf } from '../client/channel.js';
 import type { Database } from '../client/database.js';
-import type { Table } from '../client/table.js';
+import { SCHEMA, type Table } from '../client/table.js';
 import { ENTRIES_MAX } from '../discovery/contact-table.js';
 import { PUBLIC_CHANNEL } from '../lease/lease-changes.js';
+import { LEASE_TABLE } from '../lease/lease-table.js';
 import { ALERT, markSession, sessionsOf, type PostgresPubSub } from './postgres-pub-sub.js';
 
 const MAY_LOCK = `has_function_privilege('pg_try_advisory_lock_shared(integer, integer)', 'execute')`;
 const IN_DATABASE = 'database = (select oid from pg_database where datname = current_database())';
+/** A deleted row still takes its page. Nothing else shows the leader of a mesh, which has no session and cannot listen behind a pooler. */
+const HAD_LEASES = `pg_relation_size('${SCHEMA}.${LEASE_TABLE}') > 0`;
 
 export interface LookoutParts {
   readonly database: Database;
@@ -42,7 +45,7 @@ export function postgresLookout(
       const values = [pubSub.readersRow, ...lockKeysOf(PUBLIC_CHANNEL).map(String)];
       const isAlone =
         (await showsListeners(signal)) &&
-        !(await holds(isListenedTo(table.name, IN_DATABASE), values, signal));
+        !(await holds(`${HAD_LEASES} or ${isListenedTo(table.name, IN_DATABASE)}`, values, signal));
       return isAlone ? intactMs(signal) : 0;
     },
     sendAlert: async (channel, signal) =>

@@ -8,6 +8,7 @@ import { LEASE_CHANNEL, type LeaseChanges } from './lease-changes.js';
 
 const SUBSTITUTE_LENGTH = 1_024;
 
+export const LEASE_TABLE = 'nest_cluster_leases';
 export const LEASE_COLUMNS =
   'cluster text, election text, record text not null, primary key (cluster, election)';
 

@@ -19,7 +19,7 @@ import { Table } from '../client/table.js';
 import { resolveLease, type PostgresLeaseOptions, type PostgresLeaseSettings } from '../settings.js';
 import { electionRows } from './election-rows.js';
 import { LeaseChanges } from './lease-changes.js';
-import { LEASE_COLUMNS, leaseRegister, secretOfLeases } from './lease-table.js';
+import { LEASE_COLUMNS, LEASE_TABLE, leaseRegister, secretOfLeases } from './lease-table.js';
 
 /** Time to find out whether the server delivers notifications, in milliseconds. */
 const CHECK_MS = 1_000;
@@ -48,7 +48,7 @@ export async function leasesIn(
   cluster: string,
   facts: ServerFacts = new ServerFacts(database),
 ): Promise<LeaseServer> {
-  const table = new Table(database, schema, 'nest_cluster_leases', LEASE_COLUMNS);
+  const table = new Table(database, schema, LEASE_TABLE, LEASE_COLUMNS);
   const changes = await changesOf(database.channel, secretOfLeases(table, cluster));
   return {
     leaseMs,
