@@ -79,7 +79,12 @@ async function listSystems(owned, only) {
     systems.push({
       title,
       reports,
-      commands: (size) => ours(size, engineEnv(url)),
+      commands: (size) => {
+        const env = engineEnv(url);
+        // On PostgreSQL, only a cluster with unused tables counts as new.
+        const schema = url.startsWith('postgres') ? env.CLUSTER_NAME.replace('-', '_') : '';
+        return ours(size, { ...env, CLUSTER_POSTGRES_SCHEMA: schema });
+      },
       servers: [child],
       canCrash: true,
     });
