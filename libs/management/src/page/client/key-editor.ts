@@ -65,7 +65,8 @@ export class KeyEditor {
     const verb =
       event.type === 'storeWritten' ? 'Changed' : event['reason'] === 'expired' ? 'Expired' : 'Deleted';
     this.lastChange = `${verb} at ${clock(event.at)} by ${String(event['node'])}`;
-    void this.refresh();
+    if (event.type === 'storeWritten') void this.refresh();
+    else this.showGone(this.lastChange);
   }
 
   /** Reads the open key again, and keeps what the user has typed. A key that changes often causes one request at a time. */
