@@ -134,7 +134,7 @@ describe('the jobs on the page', () => {
     await page.getByLabel('Select all shown').check();
     await page.locator('#selection').getByRole('button', { name: 'Run…' }).click();
     await answer(opened, 'Run').click();
-    await opened.says('#selection-text', '31 of 31 started');
+    await opened.says('#selection-text', '31 of 31 asked to run');
     await opened.says('#schedules-page', 'No schedule matches');
     for (const [title, count] of Object.entries({
       All: /^1,200$/,

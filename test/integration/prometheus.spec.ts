@@ -106,16 +106,19 @@ describe('the metrics of three nodes', () => {
 
 describe('the alert rules', () => {
   it('are valid, and fire exactly when they should', () => {
-    expect(promtool(['check', 'rules', 'nest-cluster.rules.yml'])).toContain('SUCCESS: 26 rules found');
+    expect(promtool(['check', 'rules', 'nest-cluster.rules.yml'])).toContain('SUCCESS: 27 rules found');
     expect(promtool(['check', 'config', 'prometheus.yml'])).toContain('valid prometheus config');
     expect(promtool(['test', 'rules', 'nest-cluster.rules.test.yml'])).toContain('SUCCESS');
   });
 
-  it('keep namespaces apart wherever they group or match series', () => {
+  it('keep namespaces apart wherever they group or match series, except to find the leader with the same token', () => {
     const rules = readFileSync(join(DEPLOY, 'prometheus/nest-cluster.rules.yml'), 'utf8');
     const lists = rules.match(/\b(by|on) ?\(.*?\)/g) ?? [];
     expect(lists.length).toBeGreaterThan(26);
-    expect(lists.filter((list) => !list.includes('(job, namespace'))).toEqual([]);
+    expect(lists.filter((list) => !list.includes('(job, namespace'))).toEqual([
+      'on (job, token)',
+      'by (job)',
+    ]);
   });
 });
 
