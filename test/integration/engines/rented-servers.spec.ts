@@ -57,6 +57,8 @@ async function expectNewEra(engine: ClusterEngine, erase: () => Promise<unknown>
 async function expectChangesInNotifications(engine: ClusterEngine, requests: () => number): Promise<void> {
   const open = async () => mirrorOf(scope, scope.own(await engine.connect('counted')).space('store'));
   const [writer, ...readers] = await Promise.all([open(), open(), open(), open()]);
+  // The refused writes have an outdated revision. One that the node does not know may have expired, and costs a read.
+  for (const each of [1, 2, 3]) await writer.write('b', each, 0, 'quorum');
   // Reads by the clock count as well, so a slow round is repeated. With a read after each write, a round takes 80.
   let value = 0;
   await until('20 writes take fewer than 30 requests', async () => {
@@ -69,7 +71,7 @@ async function expectChangesInNotifications(engine: ClusterEngine, requests: () 
     // PostgreSQL reads the revision of each refused write.
     return requests() - before - (engine.name === 'postgres' ? 20 : 0) < 30;
   });
-  expect(readers.map(({ size }) => size)).toEqual([1, 1, 1]);
+  expect(readers.map(({ size }) => size)).toEqual([2, 2, 2]);
 }
 
 describePostgres('one URL of PostgreSQL', () => {
