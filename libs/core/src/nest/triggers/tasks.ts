@@ -105,13 +105,15 @@ export class Tasks {
     const name = electionOf(event);
     const election = name === undefined ? this.own : this.own.findElection(name);
     const fence = election?.createFence(event.token) ?? this.own.createFence(NO_TOKEN);
-    const finish = (): undefined => void endFence(fence, false);
+    const finish = (): void => endFence(fence, false);
     const fail = (error: unknown): never => {
       endFence(fence, true);
       throw error;
     };
     try {
-      return runFenced(fence, () => endOf(act()))?.then(finish, fail) ?? finish();
+      const ended = runFenced(fence, () => endOf(act()));
+      if (ended === undefined) finish();
+      return ended?.then(finish, fail);
     } catch (error) {
       return fail(error);
     }
