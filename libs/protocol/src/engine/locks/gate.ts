@@ -55,6 +55,11 @@ export class Gate {
 
   constructor(private readonly send: (request: GateRequest) => void) {}
 
+  /** Also true from the first answer of a new era, because that may already show the loss of a lock. */
+  get isClosed(): boolean {
+    return this.state.type === 'closed' || (this.state.type === 'checking' && this.wasOpen);
+  }
+
   /** A node that has not seen the last era end cannot know how old this one is. It may have begun days ago. */
   get isClosedInDoubt(): boolean {
     return this.state.type === 'closed' && !this.wasOpen;

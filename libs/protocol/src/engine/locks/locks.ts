@@ -44,7 +44,7 @@ export class EngineLocks {
 
   /** No lock is granted, because the engine may have lost some. */
   get isGateClosed(): boolean {
-    return this.context.gate.state.type === 'closed';
+    return this.context.gate.isClosed;
   }
 
   /** The entry of a lock that this node holds or waits for. */
