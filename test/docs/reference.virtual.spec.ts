@@ -8,11 +8,15 @@ import { readPages } from './pages.js';
 
 const ROOT = join(__dirname, '../..');
 /** What an example may use without an import. */
-const PRELUDE = `import { Cron } from '@nestjs/schedule';
+const PRELUDE = `import { NestFactory } from '@nestjs/core';
+import { OnEvent } from '@nestjs/event-emitter';
+import { Cron } from '@nestjs/schedule';
 import { ClusterBus, ClusterCron, ClusterCrons, ClusterLocks, ClusterMessage, ClusterModule, ClusterStore, ClusterTick, keyOf, LEADER,
-  LeaderOnly, OnClusterMessage, OnClusterSchedule, WithLock, WithRateLimit } from '@nest-cluster/core';
+  LeaderOnly, OnClusterMessage, OnClusterSchedule, OnEveryNode, withClusterLock, WithLock, WithRateLimit } from '@nest-cluster/core';
 import { Inventory, Ledger, Mailer, PriceGateway, Shops } from './services.js';
 declare const bus: ClusterBus, crons: ClusterCrons, locks: ClusterLocks, store: ClusterStore;
+declare class AppModule {}
+declare class Database { runMigrations(): Promise<void> }
 `;
 let folder: string;
 let pages: ReadonlyMap<string, string>;

@@ -15,13 +15,13 @@ interface History {
 
 let cluster: ClusterTestingModule;
 let random: () => number;
-let ticks: number[];
+let ticks = 0;
 
 @Injectable()
 class Job {
   @ClusterCron('* * * * * *')
   tick(): void {
-    ticks.push(cluster.now);
+    ticks++;
   }
 }
 
@@ -145,13 +145,13 @@ const flooding: History = {
     const calls: Promise<{ kind: string; code: string; ms: number }>[] = [];
     const note = (kind: string, call: Promise<unknown>, since = cluster.now): void =>
       void calls.push(codeOf(call).then((code) => ({ kind, code, ms: cluster.now - since })));
-    const from = cluster.now;
+    const [from, ticksBefore] = [cluster.now, ticks];
     for (; cluster.now < from + FLOOD_MS; await cluster.advance(SERVICE_MS)) {
       for (let count = 0; count < 3; count++) note('flood', store.set(flooded + calls.length, value));
       const [kind, call] = pick(Object.entries(others));
       if (random() < 0.1) note(kind, call(`${calls.length}`));
     }
-    const ran = ticks.filter((at) => at >= from).length;
+    const ran = ticks - ticksBefore;
     const ends = await cluster.finish(Promise.all(calls));
     const violations = ends
       .filter(({ kind, code, ms }) =>
@@ -175,7 +175,7 @@ async function run(
   backend: 'mesh' | 'engine' = 'engine',
   mutate?: (node: TestNode) => void,
 ): Promise<string[]> {
-  [random, ticks] = [seededRandom(seed), []];
+  random = seededRandom(seed);
   cluster = await ClusterTestingModule.start({
     seed,
     backend,
