@@ -80,6 +80,8 @@ export interface SchedulerMachine {
 
 /** Maximum time between two readings of the wall clock, which may jump, in milliseconds. */
 const POLL_MS = 1_000;
+/** A process was paused if no step has come for so long, in milliseconds. A lone node leads again at once after that. */
+const PAUSE_MS = 10_000;
 /** Most decisions in one step, so that the event loop goes on. */
 const ACTIVATIONS_MAX = 64;
 
@@ -141,8 +143,10 @@ class Scheduler implements SchedulerMachine {
   step(input: SchedulerInput, now: Instant): SchedulerEffect[] {
     // After the clock was set back, all records are woken as at the start of a term.
     if (now.wall < this.now.wall - POLL_MS || input.type === 'replanned') this.leads = false;
+    const wasPaused = this.isIdle && now.mono > this.now.mono + PAUSE_MS;
     this.now = now;
     this.effects = [];
+    if (wasPaused) this.restartWaits();
     this.config.turns?.passTime(now.mono);
     if (input.type === 'changed' || input.type === 'replanned') this.pollAt = 0;
     else if (input.type === 'tick') this.tick();
@@ -237,9 +241,13 @@ class Scheduler implements SchedulerMachine {
   }
 
   private wakeAll(): void {
-    // A time in which this node could not run anything was no wait for a slot.
-    for (const name of this.ready.keys()) this.ready.set(name, this.config.backlogSince?.() ?? this.now.wall);
+    this.restartWaits();
     for (const name of this.config.names()) this.wake(name);
+  }
+
+  /** A time in which this node could not run anything was no wait for a slot. */
+  private restartWaits(): void {
+    for (const name of this.ready.keys()) this.ready.set(name, this.config.backlogSince?.() ?? this.now.wall);
   }
 
   private tick(): void {
