@@ -21,7 +21,7 @@ const EDITS = {
     [/ --skip-install/, ''],
     [/The packages are not published yet,.*\n\n/, ''],
   ],
-  'docs/start/installation.md': [
+  'docs/start/getting-started.md': [
     [
       /The packages are not published yet,[^]*?\(#packages\)\./,
       'In a Nest application, [`npx nest add @nest-cluster/core`](#nest-add) installs the module from npm and sets it up. Add other\n' +

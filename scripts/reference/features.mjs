@@ -6,7 +6,7 @@ export const FEATURES = [
   {
     page: 'core-rate-limiter',
     title: 'Rate limiter',
-    guide: 'guides/rate-limiter',
+    guide: 'guides/locks',
     files: /\/rate-limiter\//,
   },
   {

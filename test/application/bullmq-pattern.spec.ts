@@ -1,4 +1,4 @@
-/** The code of `docs/patterns/bullmq.md` compiles and works with the real BullMQ. */
+/** The code of `docs/start/from-bull.md` compiles and works with the real BullMQ. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,7 +37,7 @@ await app.close();
 `;
 
 it('a repeated tick queues each invoice once, and the processor works under its lock', async () => {
-  const blocks = readPages('patterns/bullmq').matchAll(/```ts\n([^]*?)```/g);
+  const blocks = readPages('start/from-bull').matchAll(/```ts\n([^]*?)```/g);
   const [job = '', processor = ''] = Array.from(blocks, ([, code]) => code);
   const sources = mkdtempSync(join(tmpdir(), 'bullmq-pattern-'));
   const folders = [sources];

@@ -81,7 +81,7 @@ it(
     const [one, two] = [startNode(1, apart), startNode(2, apart)];
     await awaitGreen();
     expect([await bookSeat(one, 12), await bookSeat(two, 12)]).toEqual([201, 409]);
-    await runStep(one, 'operate/backup', 'Make a backup');
+    await runStep(one, 'runbooks/restore', 'Make a backup');
     await killAll();
 
     const empty = startNode(3, apart);

@@ -1,5 +1,5 @@
 /**
- * The example of `docs/guides/conditional-writes.md` compiles and works, and the page names only methods that exist.
+ * The example of `docs/guides/store.md` compiles and works, and the page names only methods that exist.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Seats } from './coordination-example.js';
 import { readPages } from './pages.js';
 
-const page = readPages('guides/conditional-writes', 'guides/locks', 'reference/store');
+const page = readPages('guides/store', 'guides/locks', 'reference/store');
 
 it('shows code that is compiled here', () => {
   const code = readFileSync(join(__dirname, 'coordination-example.ts'), 'utf8');

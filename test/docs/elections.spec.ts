@@ -1,4 +1,4 @@
-/** The example of `docs/guides/elections.md` compiles, and runs on one node. */
+/** The example of `docs/guides/leadership.md` compiles, and runs on one node. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterTestingModule } from '@nest-cluster/testing';
@@ -6,7 +6,7 @@ import { Reports } from './elections-example.js';
 import { Ledger } from './services.js';
 
 it('contains code that is compiled here', () => {
-  const page = readFileSync(join(__dirname, '../../docs/guides/elections.md'), 'utf8');
+  const page = readFileSync(join(__dirname, '../../docs/guides/leadership.md'), 'utf8');
   const code = readFileSync(join(__dirname, 'elections-example.ts'), 'utf8');
   expect(page).toContain(`\`\`\`ts\n${code}\`\`\``);
 });

@@ -93,7 +93,7 @@ it('has the defaults of the code', () => {
 
 it('explains every variable that the pages on deployment use', () => {
   const explained = readPages('reference/options', 'mesh/discovery', 'operate/dashboard');
-  const recipes = readPages('deploy/platforms', 'deploy/compose');
+  const recipes = readPages('deploy/platforms', 'deploy/platforms');
   const used = new Set(recipes.match(/CLUSTER_[A-Z_]+/g));
   // The recipes also name this warning, which is no variable.
   used.delete('CLUSTER_ENGINE_FAILED');

@@ -50,7 +50,7 @@ it('lists each page of the manual', () => {
 });
 
 it('links to a script that is compiled here', () => {
-  const page = readFileSync(join(__dirname, '../../docs/patterns/scripts.md'), 'utf8');
+  const page = readFileSync(join(__dirname, '../../docs/patterns/lifecycle.md'), 'utf8');
   expect(page).toContain(readFileSync(join(__dirname, 'script-example.ts'), 'utf8'));
 });
 

@@ -30,7 +30,7 @@ describe('on a network that Compose projects share', () => {
   const example = read('apps/examples/compose/compose.yaml');
 
   it.each([
-    ['the manual', findYaml('deploy/compose')],
+    ['the manual', findYaml('deploy/platforms')],
     ['the example', example],
   ])('the file of %s finds only its own replicas', (_, file) => {
     expect(/CLUSTER_DNS_QUERY: (\S+)/.exec(file)?.[1]).toBe('app.${COMPOSE_PROJECT_NAME}_default');

@@ -6,7 +6,7 @@ import { expectResolver } from '@nest-cluster/testing';
 import { StockResolver } from './stock-resolver.js';
 import { readPages } from './pages.js';
 
-const page = readPages('guides/store', 'reference/store', 'mesh/conflicts');
+const page = readPages('guides/store', 'reference/store', 'reference/store');
 
 describe('docs/guides/store.md', () => {
   it('contains a resolver that compiles, works as described, and does not depend on order', async () => {

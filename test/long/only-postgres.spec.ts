@@ -1,4 +1,4 @@
-/** The module of `docs/patterns/bullmq.md` on two replicas, with the real BullMQ and without a client for Redis. */
+/** The module of `docs/start/from-bull.md` on two replicas, with the real BullMQ and without a client for Redis. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ const SETUP_MS = 480_000;
 const REPLICAS = 2;
 
 function build(): string {
-  const [code = ''] = readBlocks('patterns/bullmq', 'Only PostgreSQL');
+  const [code = ''] = readBlocks('start/from-bull', 'Only PostgreSQL');
   const sources = mkdtempSync(join(tmpdir(), 'only-postgres-'));
   try {
     cpSync(join(__dirname, '../application/only-postgres/src'), sources, { recursive: true });

@@ -14,7 +14,7 @@ const scope = Scope.ofEachTest();
 
 describePostgres('Sentry', () => {
   it('gets the errors of a job, a schedule and a message with their stacks', async () => {
-    const [, recipe = ''] = /```ts\n([^]*?)```/.exec(readPages('guides/error-tracking')) ?? [];
+    const [, recipe = ''] = /```ts\n([^]*?)```/.exec(readPages('operate/monitoring')) ?? [];
     const { code } = transformSync(recipe, {
       swcrc: false,
       jsc: { target: 'es2022', parser: { syntax: 'typescript', decorators: true } },

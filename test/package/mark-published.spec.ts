@@ -39,7 +39,7 @@ it('lets the pages install from npm, and changes nothing in a further run', () =
 });
 
 it('changes no page if one of them has other words', () => {
-  writeFileSync(join(copy, 'docs/start/installation.md'), 'This is not published yet.\n');
+  writeFileSync(join(copy, 'docs/start/getting-started.md'), 'This is not published yet.\n');
   const before = PAGES.map(readCopy);
   expect(runScript()).toMatchObject({
     status: 1,

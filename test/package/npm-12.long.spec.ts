@@ -42,7 +42,7 @@ it("installs from git with the manual's command", () => {
   run(
     shop,
     'npm',
-    [...readCommand('docs/start/installation.md', /^npm install.*?(?= git\+<)/m), repository],
+    [...readCommand('docs/start/getting-started.md', /^npm install.*?(?= git\+<)/m), repository],
     npm12,
   );
 });
@@ -53,7 +53,7 @@ it("runs the README's example after nest add", async () => {
 });
 
 it("installs from the lock file with the manual's setting", () => {
-  run(shop, 'npm', readCommand('docs/start/installation.md', /^npm config set .*/m), npm12);
+  run(shop, 'npm', readCommand('docs/start/getting-started.md', /^npm config set .*/m), npm12);
   run(shop, 'npm', ['ci', '--omit=dev'], npm12);
   expect(() => run(shop, 'node', ['--eval', "import('@nest-cluster/core')"], npm12)).not.toThrow();
 });

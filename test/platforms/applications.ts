@@ -74,7 +74,7 @@ export class Applications {
   /** The example with what the pages on Compose and Kubernetes ask for, and with the Compose file of the manual. */
   async copyShop(): Promise<string> {
     const folder = await this.copyExample('shop');
-    const page = read(ROOT, 'docs/deploy/compose.md');
+    const page = read(ROOT, 'docs/deploy/platforms.md');
     writeFileSync(join(folder, 'compose.yaml'), /```yaml\n([^`]*)/.exec(page)?.[1] ?? '');
     const line = /`(RUN mkdir [^`]*)`/.exec(page)?.[1] ?? '';
     writeFileSync(

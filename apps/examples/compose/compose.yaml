@@ -1,6 +1,6 @@
 # Once:  echo CLUSTER_SECRET=$(openssl rand -hex 32) >> .env
 # Start: docker compose up --build
-# The count is only in memory, so each deploy loses it. docs/deploy/compose.md shows how to keep the data on a volume.
+# The count is only in memory, so each deploy loses it. docs/deploy/platforms.md shows how to keep the data on a volume.
 services:
   app:
     build: .

@@ -1,4 +1,4 @@
-/** A shop that uses each part of the module in `docs/patterns/bullmq.md`, which the test puts beside this file. */
+/** A shop that uses each part of the module in `docs/start/from-bull.md`, which the test puts beside this file. */
 import { ClusterCron, ClusterStore, type ClusterTick } from '@nest-cluster/core';
 import { ClusterIoAdapter } from '@nest-cluster/socket-io';
 import { BullModule, InjectQueue, Processor, WorkerHost } from '@nestjs/bullmq';
