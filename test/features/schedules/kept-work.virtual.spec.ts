@@ -300,27 +300,38 @@ describe('in production', () => {
   const { NODE_ENV } = process.env;
   beforeEach(() => void (process.env['NODE_ENV'] = 'production'));
   afterEach(() => void (process.env['NODE_ENV'] = NODE_ENV));
+  const handler = () => [[OnClusterSchedule('mail')]];
+  const deployed = { cluster: 'shop', schedulesInMemory: false };
+
+  it.each([
+    ['a test node with any name', { cluster: 'shop' }],
+    ['the cluster of a test runner', { ...deployed, cluster: `shop-test-${process.pid}` }],
+  ])('%s needs no disk', async (_, options) => {
+    stage = new BacklogStage('a mesh');
+    await stage.start(handler, options);
+    await stage.add(1, { delay: 0 });
+    await stage.until(() => stage.ticks.length === 1);
+  });
 
   it('a handler needs a disk, an engine or the choice of memory', async () => {
-    const handler = () => [[OnClusterSchedule('mail')]];
     stage = new BacklogStage('a mesh');
-    await expect(stage.start(handler)).rejects.toThrow(
+    await expect(stage.start(handler, deployed)).rejects.toThrow(
       /CLUSTER_STORE_DIRECTORY.*CLUSTER_SCHEDULES_IN_MEMORY/,
     );
     for (const [setup, methods, options] of [
       [
         'a mesh',
         () => [[OnClusterSchedule('mail', { disabled: true })], [ClusterCron('@daily', { name: 'a' })]],
-        {},
+        deployed,
       ],
-      ['an engine', handler, {}],
+      ['an engine', handler, deployed],
     ] as const) {
       stage = new BacklogStage(setup);
       await stage.start(methods, options);
       await stage.cluster.close();
     }
     stage = new BacklogStage('a mesh');
-    await stage.start(handler, { schedulesInMemory: true });
+    await stage.start(handler, { ...deployed, schedulesInMemory: true });
     await stage.call((crons: ClusterCrons) => crons.schedule('mail', { name: 'n0', delay: 0 }));
     await stage.until(() => stage.ticks.length === 1);
   });

@@ -57,7 +57,8 @@ function leadsByItself(options: ClusterOptions): boolean {
 
 /** The options with intervals for tests. Virtual time keeps those of production, because waiting costs nothing. */
 export function forTests(given: ClusterOptions): ClusterOptions {
-  const options = { ...given, [ISOLATED]: true };
+  // A pipeline may run its tests with the NODE_ENV of production.
+  const options = { schedulesInMemory: true, ...given, [ISOLATED]: true };
   if (options.runtime !== undefined) return { ...options, thread: 'main' };
   const leadership = leadershipSettings(options);
   return {

@@ -15,6 +15,7 @@ import type { Leadership } from '../../leadership/leadership.js';
 import { declarationOf } from '../../methods.js';
 import { LocalNode } from '../../node/local-node.js';
 import { TextLogger } from '../../text-logger.js';
+import { isTestCluster } from '../../options/node-address.js';
 import { signOfProduction } from '../../options/production.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
@@ -222,13 +223,14 @@ export class CronJobs {
   }
 }
 
-/** An accepted schedule must survive a restart (Q1). Clients and observers keep nothing. */
+/** An accepted schedule must survive a restart (Q1). Clients, observers and the clusters of tests keep nothing. */
 function checkStorage(
   label: string,
-  { env, role, engine, storeEngine, disk, schedulesInMemory }: ResolvedOptions,
+  { env, cluster, role, engine, storeEngine, disk, schedulesInMemory }: ResolvedOptions,
 ): void {
   const sign = signOfProduction(env);
-  if (sign === undefined || role !== 'member' || engine || storeEngine || disk || schedulesInMemory) return;
+  if (sign === undefined || role !== 'member' || isTestCluster(cluster)) return;
+  if (engine || storeEngine || disk || schedulesInMemory) return;
   throw new ClusterError(
     'CLUSTER_OPTIONS_INVALID',
     `${label} handles schedules in production (${sign}), but a stop of all nodes would lose them. Set an engine (CLUSTER_ENGINE), give each node a disk (CLUSTER_STORE_DIRECTORY), or accept that loss with schedulesInMemory (CLUSTER_SCHEDULES_IN_MEMORY=true)`,
