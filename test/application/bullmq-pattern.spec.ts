@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { readPages } from '../docs/pages.js';
+import { readBlocks } from '../docs/pages.js';
 import { startRedis } from '../integration/engines/redis-server.js';
 import { buildApplication } from './build.js';
 
@@ -37,8 +37,7 @@ await app.close();
 `;
 
 it('a repeated tick queues each invoice once, and the processor works under its lock', async () => {
-  const blocks = readPages('start/from-bull').matchAll(/```ts\n([^]*?)```/g);
-  const [job = '', processor = ''] = Array.from(blocks, ([, code]) => code);
+  const [job = '', processor = ''] = readBlocks('start/from-bull', 'Beside BullMQ');
   const sources = mkdtempSync(join(tmpdir(), 'bullmq-pattern-'));
   const folders = [sources];
   const redis = await startRedis();

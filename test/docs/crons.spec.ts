@@ -1,4 +1,4 @@
-/** The example of scheduled jobs in `docs/guides/jobs.md` compiles, and sends each invoice. */
+/** The example of a cron job in `docs/guides/jobs.md` compiles, and sends each invoice. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterCrons } from '@nest-cluster/core';

@@ -10,6 +10,7 @@ export class Reports {
     private readonly ledger: Ledger,
   ) {}
 
+  // #region printed
   // Runs on the leader of `reports`, which may be another node than the leader of `billing`.
   @Cron('0 4 * * *')
   @LeaderOnly('reports')
@@ -22,4 +23,5 @@ export class Reports {
   async prepare(): Promise<void> {
     await this.ledger.warmUp();
   }
+  // #endregion
 }

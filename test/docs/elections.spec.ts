@@ -1,13 +1,12 @@
 /** The example of `docs/guides/leadership.md` compiles, and runs on one node. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Reports } from './elections-example.js';
+import { readExample, readPages } from './pages.js';
 import { Ledger } from './services.js';
 
 it('contains code that is compiled here', () => {
-  const page = readFileSync(join(__dirname, '../../docs/guides/leadership.md'), 'utf8');
-  const code = readFileSync(join(__dirname, 'elections-example.ts'), 'utf8');
+  const page = readPages('guides/leadership');
+  const code = readExample('elections-example.ts');
   expect(page).toContain(`\`\`\`ts\n${code}\`\`\``);
 });
 

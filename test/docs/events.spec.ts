@@ -9,7 +9,7 @@ import { Alerts } from './events-example.js';
 import { readPages } from './pages.js';
 import { Pager } from './services.js';
 
-const page = readPages('guides/events', 'guides/events');
+const page = readPages('guides/events');
 
 it('contains an example that is compiled here', () => {
   const code = readFileSync(join(__dirname, 'events-example.ts'), 'utf8');

@@ -11,7 +11,7 @@ import { Broker } from './printed/forwarding.js';
 import { Heartbeat } from './heartbeat-example.js';
 import { Newsletter } from './printed/job-disabled.js';
 import { ExchangeRates } from './renamed-job-example.js';
-import { Rates } from './printed/job-retries.js';
+import { Rates } from './job-retries-example.js';
 import { Syncs } from './printed/registry-after.js';
 import { AuditLog, Bank, Mailer, Pager, Shops, Uptime } from './services.js';
 

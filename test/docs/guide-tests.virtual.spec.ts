@@ -29,16 +29,6 @@ it('loses no deposit', async () => {
   expect(Math.max(...balances)).toBe(30);
 });
 
-it('gives a seat to one guest', async () => {
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Seats] }),
-  });
-  await cluster.node('node-1').get(Seats).take('12', 'ada');
-  const second = cluster.node('node-2').get(Seats).take('12', 'bob');
-  await expect(second).rejects.toMatchObject({ code: 'CLUSTER_CONDITION_FAILED' });
-});
-
 it('releases a seat that was not paid', async () => {
   const release = jest.fn();
   cluster = await ClusterTestingModule.start({
@@ -52,52 +42,6 @@ it('releases a seat that was not paid', async () => {
   await cluster.skip(15 * 60_000);
   await cluster.eventually('the seat is released', () => release.mock.calls.length > 0);
   expect(release.mock.calls).toEqual([['12']]);
-});
-
-it('hands the cursor to the next leader', async () => {
-  const listAfter = jest.fn().mockResolvedValueOnce([7]).mockResolvedValue([]);
-  const outbox = { listAfter, claim: async () => true, sendAndMark: jest.fn() };
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({
-      imports: [clusterModule],
-      providers: [Poller, { provide: Outbox, useValue: outbox }],
-    }),
-  });
-  await cluster.eventually('the mail is sent', () => outbox.sendAndMark.mock.calls.length > 0);
-  listAfter.mockClear();
-  await cluster.leader?.stop();
-  await cluster.eventually('the next leader polls', () => listAfter.mock.calls.length > 0);
-  expect(listAfter).toHaveBeenCalledWith(7, expect.any(AbortSignal));
-});
-
-it('changes the price on all nodes', async () => {
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    module: (clusterModule) => ({ imports: [clusterModule], providers: [Prices] }),
-  });
-  cluster.node('node-1').get(Prices).change('tea', 3);
-  await cluster.eventually('all have the price', () =>
-    cluster.nodes.every((node) => node.get(Prices).count() === 1),
-  );
-});
-
-it('sends the mail on the worker', async () => {
-  const send = jest.fn();
-  cluster = await ClusterTestingModule.start({
-    time: 'virtual',
-    nodes: ['api-1', 'api-2', 'worker'],
-    module: (clusterModule, name) => ({
-      imports: [clusterModule],
-      providers: [name === 'worker' ? WelcomeMails : Signups, { provide: Mailer, useValue: { send } }],
-    }),
-  });
-  await cluster
-    .node('api-1')
-    .get(Signups)
-    .welcome('ada', cluster.now + 1_000);
-  await cluster.eventually('the mail is sent', () => send.mock.calls.length > 0);
-  expect(send).toHaveBeenCalledWith('ada', 'Welcome');
 });
 
 it('reads but does not write while the engine is down', async () => {
@@ -116,6 +60,62 @@ it('reads but does not write while the engine is down', async () => {
 });
 
 describe('a test that a guide only describes', () => {
+  it('gives a seat to one guest', async () => {
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({ imports: [clusterModule], providers: [Seats] }),
+    });
+    await cluster.node('node-1').get(Seats).take('12', 'ada');
+    const second = cluster.node('node-2').get(Seats).take('12', 'bob');
+    await expect(second).rejects.toMatchObject({ code: 'CLUSTER_CONDITION_FAILED' });
+  });
+
+  it('hands the cursor to the next leader', async () => {
+    const listAfter = jest.fn().mockResolvedValueOnce([7]).mockResolvedValue([]);
+    const outbox = { listAfter, claim: async () => true, sendAndMark: jest.fn() };
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({
+        imports: [clusterModule],
+        providers: [Poller, { provide: Outbox, useValue: outbox }],
+      }),
+    });
+    await cluster.eventually('the mail is sent', () => outbox.sendAndMark.mock.calls.length > 0);
+    listAfter.mockClear();
+    await cluster.leader?.stop();
+    await cluster.eventually('the next leader polls', () => listAfter.mock.calls.length > 0);
+    expect(listAfter).toHaveBeenCalledWith(7, expect.any(AbortSignal));
+  });
+
+  it('changes the price on all nodes', async () => {
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      module: (clusterModule) => ({ imports: [clusterModule], providers: [Prices] }),
+    });
+    cluster.node('node-1').get(Prices).change('tea', 3);
+    await cluster.eventually('all have the price', () =>
+      cluster.nodes.every((node) => node.get(Prices).count() === 1),
+    );
+  });
+
+  it('sends the mail on the worker', async () => {
+    const send = jest.fn();
+    cluster = await ClusterTestingModule.start({
+      time: 'virtual',
+      nodes: ['api-1', 'api-2', 'worker'],
+      module: (clusterModule, name) => ({
+        imports: [clusterModule],
+        providers: [name === 'worker' ? WelcomeMails : Signups, { provide: Mailer, useValue: { send } }],
+      }),
+    });
+    await cluster
+      .node('api-1')
+      .get(Signups)
+      .welcome('ada', cluster.now + 1_000);
+    await cluster.eventually('the mail is sent', () => send.mock.calls.length > 0);
+    expect(send).toHaveBeenCalledWith('ada', 'Welcome');
+  });
+
   it('reports a node that is cut off', async () => {
     const alert = jest.fn();
     cluster = await ClusterTestingModule.start({

@@ -14,6 +14,13 @@ export function readBlocks(page: string, heading: string): string[] {
   return Array.from(section.matchAll(/```\w+\n([^]*?)```/g), ([, code = '']) => code);
 }
 
+/** Returns what the manual prints of a file in this folder: its region `printed`, or else all of it. */
+export function readExample(file: string): string {
+  const code = readFileSync(join(__dirname, file), 'utf8');
+  const [, indent, region] = /^( *)\/\/ #region printed\n([^]*?) *\/\/ #endregion/m.exec(code) ?? [];
+  return region?.replace(new RegExp(`^${indent}`, 'gm'), '') ?? code;
+}
+
 export function listPages(...folders: readonly string[]): string[] {
   return folders.flatMap((folder) =>
     readdirSync(join(DOCS, folder)).map((file) => `${folder}/${file.replace('.md', '')}`),

@@ -1,15 +1,12 @@
 /** The guides print the code that is compiled and run here. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { listPages, readPages } from './pages.js';
+import { listPages, readExample, readPages } from './pages.js';
 
-const readCode = (file: string): string => readFileSync(join(__dirname, file), 'utf8');
 const fence = (code: string): string => `\`\`\`ts\n${code}\`\`\``;
 
 it.each([
   ['start/three-replicas', '../../apps/examples/cluster/src/shop.ts'],
-  ['guides/jobs', 'nightly-report.ts'],
-  ['guides/jobs', 'nightly-report.spec.ts'],
   ['guides/transactions', 'transactions.spec.ts'],
   ['guides/transactions', 'orders/orders.e2e-spec.ts'],
   ['guides/leadership', 'poller-example.ts'],
@@ -23,7 +20,7 @@ it.each([
   ['guides/messages', '../application/one-process/src/progress.controller.ts'],
   ['patterns/request-contexts', 'contexts-example.ts'],
 ])('%s prints %s', (page, file) => {
-  const code = readCode(file).replace('./stubs/nestjs-graphql.js', '@nestjs/graphql');
+  const code = readExample(file).replace('./stubs/nestjs-graphql.js', '@nestjs/graphql');
   expect(readPages(page)).toContain(fence(code));
 });
 
@@ -33,13 +30,13 @@ it('the manual prints each file of the folder "printed"', () => {
     ...listPages('start', 'guides', 'patterns', 'deploy', 'mesh', 'operate', 'runbooks', 'reference'),
   );
   const files = readdirSync(join(__dirname, 'printed'));
-  expect(files.filter((file) => !manual.includes(fence(readCode(`printed/${file}`))))).toEqual([]);
+  expect(files.filter((file) => !manual.includes(fence(readExample(`printed/${file}`))))).toEqual([]);
 });
 
 it('each test of the guides is printed as it runs', () => {
   const guides = readPages(...listPages('guides', 'mesh', 'patterns'));
   const tests: readonly string[] =
-    readCode('guide-tests.virtual.spec.ts').match(/^it\([^]*?^\}\);\n/gm) ?? [];
-  expect(tests).toHaveLength(readCode('guide-tests.virtual.spec.ts').match(/^it\(/gm)?.length ?? -1);
+    readExample('guide-tests.virtual.spec.ts').match(/^it\([^]*?^\}\);\n/gm) ?? [];
+  expect(tests).toHaveLength(readExample('guide-tests.virtual.spec.ts').match(/^it\(/gm)?.length ?? -1);
   expect(tests.filter((code) => !guides.includes(fence(code)))).toEqual([]);
 });

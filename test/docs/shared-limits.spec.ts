@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 it.each([
   ['sessions', 'sessions'],
-  ['rate-limiter', 'rate-limiter'],
+  ['rate-limiter', 'locks'],
   ['permits', 'locks'],
 ])('the guide to %s shows code that is compiled here', (name, page) => {
   const code = readFileSync(join(__dirname, `${name}-example.ts`), 'utf8');

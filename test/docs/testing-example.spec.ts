@@ -1,17 +1,7 @@
-import { Injectable } from '@nestjs/common';
-import { ClusterCron } from '@nest-cluster/core';
+import { ScheduleModule } from '@nestjs/schedule';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import { Nightly } from './printed/nightly-cron.js';
 import { Mailer } from './services.js';
-
-@Injectable()
-class Nightly {
-  constructor(private readonly mailer: Mailer) {}
-
-  @ClusterCron('0 3 * * *', { name: 'nightly', timeZone: 'UTC' })
-  async run(): Promise<void> {
-    await this.mailer.send('team', 'Report');
-  }
-}
 
 describe('Nightly', () => {
   const send = jest.fn();
@@ -24,7 +14,7 @@ describe('Nightly', () => {
       now: '2030-06-01T02:59:50Z',
       nodes: ['a', 'b', 'c'],
       module: (clusterModule) => ({
-        imports: [clusterModule],
+        imports: [clusterModule, ScheduleModule.forRoot()],
         providers: [Nightly, { provide: Mailer, useValue: { send } }],
       }),
     });

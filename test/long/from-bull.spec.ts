@@ -1,7 +1,7 @@
 /** The code of `docs/start/from-bull.md` in real processes, with the real BullMQ and TypeORM. */
 import { execFile, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -101,7 +101,9 @@ describePostgres('the guide for the move from Bull', () => {
   it(
     'runs steps in turn and urgent work first, on PostgreSQL and on Redis',
     async () => {
-      const [workers = '', steps = ''] = readBlocks(PAGE, 'Workers from a list, and several job names');
+      const [workers = '', steps = ''] = ['workers', 'steps'].map((name) =>
+        readFileSync(join(__dirname, `../docs/printed/bull-${name}.ts`), 'utf8'),
+      );
       const cwd = buildProgram(12, 'recipes', { workers, steps });
       const redis = `redis://127.0.0.1:${scope.own(await startRedis()).port}`;
       for (const url of [urlOf(scope.own(await PostgresServer.start()).port), redis]) {

@@ -1,5 +1,6 @@
 import type { ClusterLocks } from '@nest-cluster/core';
 
+// #region printed
 export async function importOnce(
   locks: ClusterLocks,
   work: (signal: AbortSignal) => Promise<void>,
@@ -13,3 +14,4 @@ export async function importOnce(
     await lock.release();
   }
 }
+// #endregion

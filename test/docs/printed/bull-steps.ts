@@ -10,10 +10,12 @@ export class Imports {
     private readonly shops: Shops,
   ) {}
 
+  // #region printed
   @OnClusterSchedule('import', { runOn: 'any' })
   async importPage({ name, data: { page } }: ClusterTick<{ page: number }>): Promise<void> {
     const isDone = await this.shops.importPage(name, page);
     await this.store.set(`import:${name}`, { page, isDone }, { ttl: '1d' });
     if (!isDone) await this.crons.schedule('import', { name, delay: '1s', data: { page: page + 1 } });
   }
+  // #endregion
 }

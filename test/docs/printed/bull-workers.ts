@@ -2,6 +2,7 @@ import { Injectable, type Type } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
 import { Tasks } from '../services.js';
 
+// #region printed
 function createWorker(queue: string): Type {
   @Injectable()
   class Worker {
@@ -16,3 +17,4 @@ function createWorker(queue: string): Type {
 }
 
 export const workers = ['mail', 'media'].map(createWorker); // add these to `providers`
+// #endregion

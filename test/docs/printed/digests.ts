@@ -9,6 +9,7 @@ export class Digests {
     private readonly mailer: Mailer,
   ) {}
 
+  // #region printed
   async subscribe(user: string, timeZone: string): Promise<void> {
     // Each Monday at 08:00, where the user lives.
     await this.crons.schedule('digest', { name: user, cron: '0 8 * * 1', timeZone });
@@ -23,4 +24,5 @@ export class Digests {
   async send({ name, scheduledAt }: ClusterTick): Promise<void> {
     await this.mailer.send(name, `Digest of ${new Date(scheduledAt).toISOString()}`);
   }
+  // #endregion
 }

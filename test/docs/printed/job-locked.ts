@@ -6,9 +6,11 @@ import { SearchIndex } from '../services.js';
 export class Catalogue {
   constructor(private readonly index: SearchIndex) {}
 
+  // #region printed
   @ClusterCron('0 6 * * *', { name: 'reindex' })
   @WithLock('import')
   async reindex(): Promise<void> {
     await this.index.rebuild();
   }
+  // #endregion
 }

@@ -1,6 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule, WithLock, WithRateLimit } from '@nest-cluster/core';
 
+// #region printed
 type SyncTick = ClusterTick<{ tenant: string }>;
 
 @Injectable()
@@ -13,3 +14,4 @@ export class Contacts {
     if (!response.ok) throw new Error(`the CRM answered ${response.status}`);
   }
 }
+// #endregion

@@ -1,6 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
 
+// #region printed
 class Busy extends Error {
   readonly ms: number;
   constructor(after: string) {
@@ -20,3 +21,4 @@ export class Webhooks {
     if (!ok) throw new Error(`the receiver answered ${status}`);
   }
 }
+// #endregion

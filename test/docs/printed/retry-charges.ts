@@ -1,6 +1,7 @@
 import { ClusterError, type ClusterCrons } from '@nest-cluster/core';
 
 export async function retryFailedCharges(crons: ClusterCrons): Promise<void> {
+  // #region printed
   let after: string | undefined;
   do {
     const page = await crons.listSchedules({ handler: 'charge', failing: true, limit: 100, after });
@@ -15,4 +16,5 @@ export async function retryFailedCharges(crons: ClusterCrons): Promise<void> {
     }
     after = page.at(-1)?.id;
   } while (after !== undefined);
+  // #endregion
 }

@@ -6,8 +6,10 @@ import { AuditLog } from '../services.js';
 export class Audit {
   constructor(private readonly auditLog: AuditLog) {}
 
+  // #region printed
   @OnCronEnded('remind')
   async note({ run }: CronEndedEvent): Promise<void> {
     await this.auditLog.write(`${run.name}: attempt ${run.attempt} is ${run.result}`);
   }
+  // #endregion
 }

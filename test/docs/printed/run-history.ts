@@ -5,6 +5,7 @@ import { ClusterCrons, ClusterTick, OnClusterSchedule } from '@nest-cluster/core
 export class Reminders {
   constructor(private readonly crons: ClusterCrons) {}
 
+  // #region printed
   @OnClusterSchedule('remind', { keepRunsMs: '7d' })
   send({ name }: ClusterTick): void {
     console.log(`reminding ${name}`);
@@ -19,4 +20,5 @@ export class Reminders {
     await this.crons.cancel('remind', name);
     await this.crons.deleteRuns('remind', name);
   }
+  // #endregion
 }

@@ -6,6 +6,7 @@ import { Files } from '../services.js';
 export class Exports {
   constructor(private readonly files: Files) {}
 
+  // #region printed
   @OnClusterSchedule('export', {
     runOn: 'any',
     concurrencyKey: ({ data }: { data: { tenant: string } }) => data.tenant,
@@ -14,4 +15,5 @@ export class Exports {
   async write({ name }: ClusterTick): Promise<void> {
     await this.files.export(name);
   }
+  // #endregion
 }

@@ -5,7 +5,9 @@ export interface Topics {
   'tax.add': { body: { net: number }; answer: number };
 }
 
+// #region printed
 export const OnMessage: MessageDecorator<Topics> = OnClusterMessage;
+// #endregion
 
 @Injectable()
 export class Taxes {

@@ -2,6 +2,7 @@ import { Injectable } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, OnClusterSchedule, type ScheduleDecorator } from '@nest-cluster/core';
 import { Mailer } from '../services.js';
 
+// #region printed
 export interface Schedules {
   'remind-of-cart': { cart: number };
   'clean-up': undefined; // has no data
@@ -25,3 +26,4 @@ export class Carts {
     await this.mailer.send(name, `Cart ${data.cart}`);
   }
 }
+// #endregion

@@ -11,8 +11,10 @@ export class ProgressController {
     this.bus.publish('progress.made', { id });
   }
 
+  // #region printed
   @Sse()
   stream(): Observable<MessageEvent> {
     return this.bus.observe('progress.*');
   }
+  // #endregion
 }

@@ -6,7 +6,7 @@ import {
   OnCronFailed,
   UnrecoverableError,
 } from '@nest-cluster/core';
-import { Pager } from '../services.js';
+import { Pager } from './services.js';
 
 @Injectable()
 export class Rates {
