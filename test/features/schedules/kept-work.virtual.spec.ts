@@ -310,7 +310,8 @@ describe('in production', () => {
     stage = new BacklogStage('a mesh');
     await stage.start(handler, options);
     await stage.add(1, { delay: 0 });
-    await stage.until(() => stage.ticks.length === 1);
+    await stage.cluster.advance(5_000);
+    expect(stage.ticks).toHaveLength(1);
   });
 
   it('a handler needs a disk, an engine or the choice of memory', async () => {
