@@ -225,7 +225,7 @@ export class HandlerExplorer implements HandlerInstances {
       if (this.seen.has(instance) || this.useless.has(prototype)) continue;
       this.useless.add(prototype);
       this.logger.warn(
-        `handlers of ${classNameOf(instance)} are never called on an instance that is not a singleton provider of a module`,
+        `handlers of ${classNameOf(instance)} are never called on an instance that is not a singleton provider of a module; inject the class instead of creating it`,
       );
     }
     this.late.clear();
@@ -318,7 +318,7 @@ export class HandlerExplorer implements HandlerInstances {
         );
     } else if (isHidden)
       this.logger.error(
-        `${label} is never called, because a decorator or a property has replaced it by something that is not a function`,
+        `${label} is never called, because a decorator or a property has replaced it by something that is not a function; remove that decorator, or rename the property`,
       );
     for (const [key, decorator] of Object.entries(NEST_HANDLERS))
       if (!Reflect.hasMetadata(key, method) && metadataOf(method, key) !== undefined)

@@ -48,7 +48,9 @@ export class ShortProcess {
     if (wait === false) return;
     const isUsable = (): boolean => this.hasMetCluster && cluster.hasJoined;
     const describe = (): string => `the cluster ${name}, of which it sees ${cluster.size.current} nodes`;
-    const cancel = runtime.after(USUAL_MS, () => this.logger.warn(`this client waits for ${describe()}`));
+    const cancel = runtime.after(USUAL_MS, () =>
+      this.logger.warn(`this client waits for ${describe()}; start the servers, and give it their variables`),
+    );
     await node.gate.until(isUsable, { ms: typeof wait === 'number' ? wait : undefined });
     cancel();
     node.shutdown.check();
@@ -92,7 +94,7 @@ export class ShortProcess {
     if (lost > 0)
       this.logger.warn(
         `${lost} messages were sent before this node had joined its cluster, and may have reached no other node. ` +
-          'A script with CLUSTER_ROLE=client waits for the cluster at its start',
+          'Run a script with CLUSTER_ROLE=client, which waits for the cluster at its start',
       );
   }
 
@@ -119,7 +121,7 @@ export class ShortProcess {
     );
     if (silent.length > 0)
       this.logger.warn(
-        `${silent.map((one) => one.node).join(', ')} did not confirm the last messages of this process`,
+        `${silent.map((one) => one.node).join(', ')} did not confirm the last messages of this process; check whether they have arrived there`,
       );
   }
 }

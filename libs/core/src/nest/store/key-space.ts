@@ -180,7 +180,9 @@ export class KeySpace {
 
   private withdraw(key: string, how: string): void {
     if (this.ephemeral.withdraw(key))
-      this.logger.warn(`${maskKey(key)} no longer belongs to this node: another node has written it ${how}`);
+      this.logger.warn(
+        `${maskKey(key)} no longer belongs to this node: another node has written it ${how}. Give each node its own keys with a lifetime, and write them in no other way`,
+      );
   }
 
   /** A value that only moves from one kind to another causes no event. */

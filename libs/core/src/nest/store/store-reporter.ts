@@ -75,7 +75,7 @@ export class StoreReporter implements StoreProviderListener {
 
   handOverFailed(): void {
     this.logger.warn(
-      'this node leaves although another one lacks some of its entries; they are lost unless a node that stays has them',
+      'this node leaves although another one lacks some of its entries; they are lost unless a node that stays has them. Check the links between the nodes before you stop the next one',
     );
   }
 

@@ -117,7 +117,7 @@ export class Listener {
     const { size } = this.backlog;
     if (size > 0 && !this.exchange.hasPeers)
       new TextLogger('ClusterEvents').warn(
-        `${this.label} loses ${size} unfinished events, because no other node has that method`,
+        `${this.label} loses ${size} unfinished events, because no other node has that method; start the next node before you stop the last one, or raise shutdownTimeoutMs`,
       );
     await this.exchange.offerToAll(timeoutMs);
   }

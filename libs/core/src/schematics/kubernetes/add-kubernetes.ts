@@ -59,7 +59,7 @@ export function addKubernetes(
     );
   if (workload.setup !== 'engine' && (size < 3 || size > 10))
     report.logger.warn(
-      `A mesh needs 3 pods to outlive the loss of one, and supports 10, but --size is ${size}`,
+      `A mesh needs 3 pods to outlive the loss of one, and supports 10, but --size is ${size}; choose 3 to 10, or an engine`,
     );
   const commands = [
     ...(mustPack ? listPackCommands(manifest, project, manager, options) : []),

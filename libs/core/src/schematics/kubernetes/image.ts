@@ -78,12 +78,12 @@ function checkDockerfile(text: string, { logger }: Report, manifest: Manifest, n
   const hasTarballs = (line: string): boolean => line.includes(vendor ?? '') || /\s\.\/?\s+\S/u.test(line);
   if (vendor !== undefined && installsAt >= 0 && !copied.some(hasTarballs))
     logger.error(
-      `Your Dockerfile must copy the tarballs before it installs them: COPY ${vendor}/ ${vendor}/`,
+      `Your Dockerfile must copy the tarballs before it installs them. Add: COPY ${vendor}/ ${vendor}/`,
     );
   const major = Number([...text.matchAll(/^FROM .*\bnode:(\d+)/gmu)].at(-1)?.[1]);
   if (needs.hasDisk && major < 22 && manifest.dependencies?.['better-sqlite3'] === undefined)
     logger.error(
-      `Your Dockerfile has Node ${major}, but a disk needs Node 22.13 or later, or better-sqlite3`,
+      `Your Dockerfile has Node ${major}, but a disk needs Node 22.13 or later, or better-sqlite3; change its base image`,
     );
 }
 

@@ -106,7 +106,7 @@ export class NodeDisk implements StoreDisk {
     this.hasReplicas = nodes > 1;
     const cancel = this.runtime.background(SLOW_LOAD_MS, () =>
       this.logger.warn(
-        'this node still reads its directory, or waits for another process to release it. A script beside a running server needs CLUSTER_ROLE=client',
+        'this node still reads its directory, or waits for another process to release it. Give a script beside a running server CLUSTER_ROLE=client',
       ),
     );
     await this.load().finally(cancel);
