@@ -95,6 +95,12 @@ describe('the rate limiter', () => {
     expect(await cluster.finish(times)).toEqual([0, 100, 1_150, 1_250]);
   });
 
+  it('refuses to pause for the bare text of a Retry-After header', async () => {
+    await expect(limiter(0).pause('api', '7' as '7s')).rejects.toThrow(/the text '7'.*such as 7s or 7ms/);
+    await limiter(0).pause('api', '7s');
+    expect(await tryTake(1)).toEqual({ allowed: false, retryAfterMs: 7_000 });
+  });
+
   it('keeps a pause through a shorter one, a clear and a restart of the leader, and exports nothing', async () => {
     await limiter(0).pause('api', 600_000);
     await limiter(1).pause('api', 1);

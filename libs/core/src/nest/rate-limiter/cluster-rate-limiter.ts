@@ -92,7 +92,10 @@ export class ClusterRateLimiter {
     return { allowed: retryAfterMs === 0, retryAfterMs };
   }
 
-  /** Gives no turn for `ms` milliseconds, on any node, for example after a response with status 429. It never shortens another pause. */
+  /**
+   * Gives no turn for `ms` milliseconds, on any node, for example after a response with status 429. It never shortens another pause.
+   * A text needs a unit, because `Retry-After` counts seconds.
+   */
   pause(key: string, ms: Duration): Promise<void> {
     return this.decisions.turn.run(async () => this.entries.pauseKey(key, checkedPause(key, ms)));
   }

@@ -2,7 +2,7 @@
 import { STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { checkKey } from '../../planes/index.js';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
-import { numberOf } from '../../ports/typed-value.js';
+import { isBareNumber, numberOf } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import { checkedMs, invalidOption, noteUnknown, type Hints } from '../options/call-options.js';
 import type { Rate } from './rate-state.js';
@@ -76,6 +76,13 @@ export function rateRequestOf(key: string, options: WithDurations<RateLimitOptio
 /** Returns the duration in whole milliseconds. */
 export function checkedPause(key: string, ms: Duration): number {
   checkRateKey(key);
+  // Such a text usually comes from `Retry-After`, which counts seconds.
+  if (isBareNumber(ms))
+    throw invalidOption(
+      'the pause',
+      ms,
+      'a text with a unit, such as 7s or 7ms, or a number of milliseconds',
+    );
   return Math.ceil(checkedMs('the pause', ms, 0, YEAR_MS));
 }
 
