@@ -68,7 +68,8 @@ export class ClusterMessage<Body = unknown> {
 
 /**
  * Messages to this node were lost, because it was too slow or lost a connection, or they were handled before its store had the writes of
- * their sender. Rebuild any state that depends on them.
+ * their sender. Rebuild any state that depends on them. A node with `@OnEveryNode()` also gets this event from each older node after its
+ * start, because it could not hear their events at first.
  */
 export class MessagesMissedEvent {
   readonly type = 'messagesMissed';
@@ -77,7 +78,7 @@ export class MessagesMissedEvent {
     readonly topic: string,
     /** Name of the sender. */
     readonly from: string,
-    /** Number of lost messages. With the topic `*`, it is an estimate. */
+    /** Number of lost messages. With the topic `*`, it is an estimate. After a start, it is 0. */
     readonly missed: number,
     /** Wall clock of this node when it happened, in milliseconds since 1970. */
     readonly at: number,

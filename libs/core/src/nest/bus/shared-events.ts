@@ -3,8 +3,8 @@
  * method is a topic, so a node sends just the events that another one has announced, whatever listeners it has itself.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError } from '@nest-cluster/protocol';
-import { EVENTS, withBuffers } from '../../planes/index.js';
+import { bySeniority, ClusterError, type NodeInfo } from '@nest-cluster/protocol';
+import { EVENTS, STARTING_TOPIC, withBuffers } from '../../planes/index.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { HandlerExplorer, type HandlerEnds, type HandlerTarget } from '../events/handler.explorer.js';
 import type { Leadership } from '../leadership/leadership.js';
@@ -30,6 +30,8 @@ export class SharedEvents {
   private readonly taps: EmitterTap[] = [];
   /** The patterns that are sent, each with the time of its last error in the log. */
   private patterns = new Map<string, number>();
+  /** The younger nodes that have been told of the gap at their start. */
+  private readonly told = new WeakSet<NodeInfo>();
   /** Made at the first event, because it loads class-transformer. */
   private codec: ResultCodec | undefined;
 
@@ -40,7 +42,12 @@ export class SharedEvents {
   ) {
     explorer.inspect({ instance: (instance) => this.findEmitter(instance) });
     explorer.register('everyNode', (_subscription, label, _handle, target) => this.connect(label, target));
-    bus.handlers.watchers.add({ changed: () => this.updatePatterns(), removed: () => undefined });
+    const changed = (): void => {
+      this.updatePatterns();
+      this.reportStarts();
+    };
+    bus.handlers.watchers.add({ changed, removed: () => undefined });
+    bus.node.register('shared events', { event: ({ type }) => type === 'nodeUp' && this.reportStarts() });
   }
 
   /** An application may have further emitters, which `@OnEvent()` does not listen to. */
@@ -91,6 +98,26 @@ export class SharedEvents {
     if (wanted.length === this.patterns.size && wanted.every((each) => this.patterns.has(each))) return;
     this.patterns = new Map(wanted.map((each) => [each, this.patterns.get(each) ?? -Infinity]));
     for (const tap of this.taps) tap.watchPatterns(wanted);
+  }
+
+  /**
+   * A starting node has loaded its state before this one could send it events (B10). Only the sender knows when that gap has ended. It
+   * also waits for the bootstrap hooks, whose load could overwrite a reload. The count is 0, because no loss is known.
+   */
+  private reportStarts(): void {
+    const data = this.bus.node.running?.data;
+    if (this.taps.length === 0 || !data?.isMember) return;
+    const { bus } = data;
+    const { handlers } = this.bus;
+    const topics = handlers.beginningWith(EVENTS);
+    for (const node of bus.nodes()) {
+      const handles = (topic: string): boolean => handlers.isNamedBy(node.incarnation, topic);
+      if (handles(STARTING_TOPIC)) this.told.delete(node);
+      else if (!this.told.has(node) && bySeniority(bus.self, node) < 0 && topics.some(handles)) {
+        this.told.add(node);
+        bus.reportMissed(node.incarnation, '*', 0);
+      }
+    }
   }
 
   /** Unlike `publish()`, this lets no messages in before the bootstrap hooks have ended, because an event has no reply (N10). */

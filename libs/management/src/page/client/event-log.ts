@@ -109,6 +109,7 @@ function kindOf(event: StreamedEvent): Kind {
   if (event.type === 'managementAction') return 'operator';
   if (isOfEntry(event)) return 'store';
   if (event.type.startsWith('cron')) return 'job';
+  if (event.type === 'messagesMissed' && event['missed'] === 0) return 'cluster';
   return PROBLEMS.includes(event.type) || event['reason'] === 'failed' || event['state'] === 'red'
     ? 'problem'
     : 'cluster';

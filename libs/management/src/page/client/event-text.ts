@@ -58,6 +58,7 @@ function sentenceOf(event: StreamedEvent): string {
     case 'groupLeft':
       return `a member on ${node} left ${text('group')}`;
     case 'messagesMissed':
+      if (event['missed'] === 0) return `${node} has begun to send its events to a new node`;
       return `${text('missed')} messages of ${text('topic')} from ${node} were lost`;
     case 'cronFailed':
       return `the job ${text('job')} failed on ${text('teller')}, in attempt ${text('attempt')}${event['isRepeated'] === false ? ', its last' : ''}${event['error'] === undefined ? '' : `: ${text('error')}`}`;
