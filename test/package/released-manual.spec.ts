@@ -31,7 +31,7 @@ it(
 
 it(`each difference names one file, and quotes an upgrade step of a release after ${RELEASE}`, () => {
   const changelog = readFileSync(join(__dirname, '../../CHANGELOG.md'), 'utf8');
-  const [later = '', released] = changelog.split(`\n## ${RELEASE}\n`);
+  const [later = '', released] = changelog.split(`\n## ${RELEASE} and earlier\n`);
   const sections = later.split(/^#{2,3} /m).filter((section) => section.startsWith('Upgrade steps\n'));
   const steps = sections.join('').replaceAll(/\s+/g, ' ');
   expect(released).toBeDefined();
