@@ -22,14 +22,14 @@ export function listNames<Options>(names: Names<Options>): readonly string[] {
   return Object.keys(names);
 }
 
-/** Logs each unknown option of a call once. It is no error: programs pass objects with further fields. */
+/** Logs each unknown option of a call once. It is no error: programs pass objects with further fields. Throws if they are no object. */
 export function noteUnknown(call: string, options: unknown, known: readonly string[], hints?: Hints): void {
   if (options === undefined || options === null) return;
-  if (!isRecord(options)) {
-    if (isNew(call))
-      logger.warn(`the options of ${call} have no effect: pass an object with ${known.join(', ')}`);
-    return;
-  }
+  if (!isRecord(options))
+    throw new ClusterError(
+      'CLUSTER_OPTIONS_INVALID',
+      `the options of ${call} are no object; pass an object with ${known.join(', ')}`,
+    );
   for (const name in options) {
     if (known.includes(name) || options[name] === undefined || !isNew(`${call} ${name}`)) continue;
     const hint = hints?.get(name);
