@@ -66,15 +66,15 @@ it.each([-200, '-5s'] as const)(
 );
 
 it.each([
-  ['2000', 1],
-  ['2s', 0],
-  [2_000, 0],
-])('a postponement by %j is logged %d times', async (until, lines) => {
-  await stage.startWith(OnClusterSchedule('mail'));
-  stage.work = () => Promise.reject(new PostponeError(until as number));
+  ['2000', 'failed'],
+  ['2s', 'postponed'],
+  [2_000, 'postponed'],
+])('a run that asks to be postponed by %j is %s', async (until, result) => {
+  await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }));
+  stage.work = () => Promise.reject(new PostponeError(until));
   await stage.add(2);
   await stage.cluster.advance(5_000);
-  expect([stage.ticks.length, logged('a text without a unit').length]).toEqual([6, lines]);
+  expect(stage.ticks).toHaveLength(result === 'failed' ? 2 : 6);
 });
 
 it.each([

@@ -17,7 +17,7 @@ function throwFirst(count: number, make: () => Error): void {
   stage.work = () => stage.ticks.length <= count && Promise.reject(make());
 }
 
-it.each([undefined, 'soon', -1.8e12, NaN, '1M', 1.8e12, new Date(NaN)])(
+it.each([undefined, 'soon', '120', -1.8e12, NaN, '1M', 1.8e12, new Date(NaN)])(
   'a PostponeError refuses %s',
   (until) => {
     expect(() => new PostponeError(until as number)).toThrow(/of a PostponeError/);

@@ -24,7 +24,7 @@ import { inCleanContext } from '../../../ports/clean-context.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { TextLogger } from '../../text-logger.js';
 import { RateLimitError } from '../../rate-limiter/rate-limit-error.js';
-import { PostponeError, asksForPast, lacksUnit } from '../declaring/postpone-error.js';
+import { PostponeError, asksForPast } from '../declaring/postpone-error.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { MethodHealth } from '../placing/method-health.js';
 import { dataOf, idOf } from '../storing/keys-and-encoding.js';
@@ -46,7 +46,7 @@ interface OwningJob {
   runGuarded(key: string, act: () => void): void;
 }
 
-type Trap = 'refusal' | 'data' | 'unit' | 'past';
+type Trap = 'refusal' | 'data' | 'past';
 
 const ABORT_TEXTS = {
   cancelled: 'was cancelled',
@@ -250,10 +250,6 @@ export class CurrentRuns {
     if (run.hasChangedData && this.isFirstWarning('data'))
       this.logger.warn(
         `${this.method.label} has replaced the data of its schedule and then thrown PostponeError, so its tick is repeated with the old data. To go on with the new data, schedule it with a delay, and return`,
-      );
-    if (lacksUnit(error) && this.isFirstWarning('unit'))
-      this.logger.warn(
-        `${this.method.label} has given PostponeError a text without a unit, which means milliseconds. Append the unit, such as s for the seconds of a Retry-After header`,
       );
     const at = this.parts.clock.now();
     const ms = typeof error.until === 'number' ? error.until : error.until.getTime() - at;
