@@ -45,7 +45,6 @@ const MADE_ELSEWHERE: Readonly<Record<string, string>> = {
   '`${refusal.message}. It is skipped`': 'In a unit test, bind it to fakeLeadership()',
   '`the job ${idOf(key)} does not run yet: ${explainPredecessor(follows)}`':
     'If it is that job, add formerNames',
-  "'A value is cached without an expiry'": 'its ttl is NaN; pass milliseconds',
   'locked);': 'so pg_dump and nodes with those roles fail. Run as administrator',
   'text);': 'the entries of the store and the schedules when its memory is full: set maxmemory-policy',
 };

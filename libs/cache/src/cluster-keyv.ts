@@ -431,8 +431,7 @@ export class ClusterKeyv {
   }
 
   private readTtl(ttl: number | undefined): number | undefined {
-    if (Number.isNaN(ttl))
-      this.warn('A value is cached without an expiry', 'its ttl is NaN; pass milliseconds', 'invalid ttl');
+    if (Number.isNaN(ttl)) throw invalidOption('ttl', ttl, 'a number of milliseconds');
     return ttl === Infinity ? undefined : (numberOf(ttl, 'milliseconds') ?? ttl);
   }
 

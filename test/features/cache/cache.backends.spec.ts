@@ -113,11 +113,15 @@ describe('ClusterKeyv', () => {
     }
   });
 
-  it('keeps a value whose ttl is Infinity or NaN, and warns of NaN', async () => {
-    for (const ttl of [Infinity, NaN]) await cacheOf('a').set(`for ${ttl}`, 1, ttl);
-    expect(await cacheOf('a').mget(['for Infinity', 'for NaN'])).toEqual([1, 1]);
-    if (IS_KEYV_6) await oddCacheOf('a').set('for NaN', 1, NaN);
-    expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^A value is cached without an expiry/u)]]);
+  it('keeps a value whose ttl is Infinity', async () => {
+    await cacheOf('a').set('lasting', 1, Infinity);
+    expect([await cacheOf('a').get('lasting'), warnings.mock.calls]).toEqual([1, []]);
+  });
+
+  it('caches no value whose ttl is NaN, because it would never expire', async () => {
+    await oddCacheOf('a').set('price', 1, NaN);
+    expect(storeOf('a').has('cache:price')).toBe(false);
+    expect(warnings.mock.calls).toEqual([[expect.stringMatching(/^A value was not cached: ttl is NaN/u)]]);
   });
 
   it('keeps what its node sets after the call of clear()', async () => {

@@ -36,7 +36,7 @@ afterEach(() => cluster.close());
 
 it.each<[string, (cache: ClusterKeyv) => Promise<unknown>]>([
   ['A value was not cached', (cache) => cache.set(SECRET, SECRET)],
-  ['A value is cached without an expiry', (cache) => cache.set(SECRET, SECRET, NaN)],
+  ['ttl is NaN', (cache) => cache.set(SECRET, SECRET, NaN)],
   ['A value was not deleted', (cache) => cache.delete(SECRET)],
 ])('the warning "%s" names no key', async (warning, act) => {
   // Without a prefix, the store cannot tell that the key belongs to a cache.
