@@ -3,6 +3,7 @@ import { Cron, Interval, SchedulerRegistry, Timeout, type CronOptions } from '@n
 import {
   ClusterCron,
   ClusterCrons,
+  ClusterEvents,
   ClusterModule,
   LeaderOnly,
   OnCronFailed,
@@ -296,6 +297,46 @@ it('L15: two @Timeout() methods with the same names both run', async () => {
   );
   await until('both have run', () => cluster.advance(100).then(() => runs.length === 2));
   expect(runs).toHaveLength(2);
+});
+
+describe.each([
+  ['@Timeout()', () => Timeout(1)],
+  ['short @Interval()', () => Interval(20)],
+])('the error of a leader-only %s', (_name, decorator) => {
+  /** Starts a node whose first run lasts until `fail` is called. */
+  async function startRun() {
+    let fail: ((error: unknown) => void) | undefined;
+    work = () => fail === undefined && new Promise((_resolve, reject) => (fail = reject));
+    const cluster = await stage.start([defineJob(decorator(), LeaderOnly())], { nodes: 1 });
+    const node = cluster.leader!;
+    const failures: unknown[] = [];
+    node.get(ClusterEvents).subscribe('handlerFailed', (event) => void failures.push(event));
+    await until('it runs', () => cluster.advance(100).then(() => fail !== undefined));
+    return { cluster, node, failures, fail: fail! };
+  }
+
+  it('reaches @OnHandlerFailed(), and the log once', async () => {
+    const { cluster, failures, fail } = await startRun();
+    const error = new Error('the feed is down');
+    fail(error);
+    await cluster.advance(100);
+    expect(failures).toMatchObject([{ error, source: 'leaderWork', handler: 'Job.run()' }]);
+    expect(stage.lines.filter((line) => line.includes(error.message))).toHaveLength(1);
+  });
+
+  it.each([
+    ['its reason', (reason: unknown) => reason, 0],
+    ['an AbortError', (cause: unknown) => new Error('aborted', { cause }), 0],
+    ['another error', () => new Error('the feed is down'), 1],
+  ])('after the abort of its signal counts as a failure or not: %s', async (_what, errorOf, count) => {
+    const { cluster, node, failures, fail } = await startRun();
+    const { signal } = node.leadership;
+    node.leadership.standBack(true);
+    await cluster.eventually('the signal aborts', () => signal.aborted);
+    fail(errorOf(signal.reason));
+    await cluster.advance(100);
+    expect(failures).toHaveLength(count);
+  });
 });
 
 describe.each([

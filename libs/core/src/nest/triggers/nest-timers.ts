@@ -4,11 +4,12 @@
  */
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import type { Runtime } from '../../ports/runtime.js';
-import { isRecord } from '../../ports/unknown-value.js';
+import { codeOf, isObject, isRecord } from '../../ports/unknown-value.js';
 import { endOf } from '../application-call.js';
 import { zoneOfOffset } from '../crons/timing/cron-expression.js';
 import { describeRecurrence } from '../crons/timing/recurrence.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import {
   electionNameOf,
@@ -31,7 +32,7 @@ import {
 } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
-import { OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
+import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { RunRequests, type TimedMethod } from './run-requests.js';
 import { Timeouts } from './timeouts.js';
 import { TimerJobs, type Timer } from './timer-jobs.js';
@@ -91,6 +92,7 @@ export class NestTimers {
     @Inject(RunRequests) private readonly requests: RunRequests,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
     @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     node.register('timers of Nest', { opened: () => this.timers.forEach((timer) => this.takeOver(timer)) });
@@ -160,7 +162,8 @@ export class NestTimers {
   }
 
   private takeTick(timer: NestTimer): unknown {
-    const { kind, name, call } = timer;
+    const { kind, name } = timer;
+    const call = (): Promise<unknown> => this.callAndReport(timer);
     const registry = this.findRegistry(timer);
     if (kind === 'timeout')
       return this.timeouts.runOnce(name, this.findElection(timer), () => this.findRegistry(timer) && call());
@@ -172,6 +175,18 @@ export class NestTimers {
       if (last === before) return this.node.isOpen && !isBusy ? call() : undefined;
     }
     return !timer.isRecorded && this.node.isOpen && mayWork(this.findElection(timer)) ? call() : undefined;
+  }
+
+  /** Nest catches the error and only logs it, so an error tracker would not see it. */
+  private async callAndReport(timer: NestTimer): Promise<unknown> {
+    try {
+      return await timer.call();
+    } catch (error) {
+      const wasAborted = isRefusal(error) && !mayWork(this.findElection(timer));
+      if (!wasAborted)
+        this.events.emitFailure(error, 'leaderWork', timer.label, electionNameOf(timer.method));
+      throw error;
+    }
   }
 
   /** Only what Nest has mounted counts, so a process with `cronJobs: false` or without `ScheduleModule` offers nothing. */
@@ -247,6 +262,13 @@ export class NestTimers {
     });
     return setTiming;
   }
+}
+
+/** The reason of an aborted signal. Node's functions wrap it in an `AbortError`. */
+function isRefusal(error: unknown): boolean {
+  return [error, isObject(error) && Reflect.get(error, 'cause')].some(
+    (each) => codeOf(each) === 'CLUSTER_NOT_LEADER',
+  );
 }
 
 function listTimedMethods(instance: object): Target[] {
