@@ -9,7 +9,7 @@ const EDITS = {
   'README.md': [
     [/ The packages are not published yet,[^]*?In your application:/, ' In your application:'],
     [/^npm install --allow-git=root .*\n/m, ''],
-    [/ --skip-install +/, '   '],
+    [/ --skip-install/, ''],
   ],
   'CHANGELOG.md': [[/ None is published on npm yet\./, '']],
   'apps/examples/README.md': [
@@ -18,30 +18,23 @@ const EDITS = {
   'docs/start/comparison.md': [[/, and it is not on npm yet/, '']],
   'docs/start/getting-started.md': [
     [/^npm install --allow-git=root .*/m, 'npm install @nest-cluster/management'],
-    [/ --skip-install/, ''],
-    [/The packages are not published yet,.*\n\n/, ''],
-  ],
-  'docs/start/getting-started.md': [
+    [/ --skip-install(?= --strategy)/, ''],
     [
-      /The packages are not published yet,[^]*?\(#packages\)\./,
+      /The packages are not published yet,.*/,
       'In a Nest application, [`npx nest add @nest-cluster/core`](#nest-add) installs the module from npm and sets it up. Add other\n' +
-        '[packages](#packages) with `npm install`. To try a commit that is not released, install from git or from tarballs.',
+        '[packages](#packages) with `npm install`. To try a commit that is not released, install from git or from tarballs, and pass\n' +
+        '`--skip-install` to `nest add`.',
     ],
     [/Once the packages are installed, let/, 'Let'],
     [/(?<=^npx nest add \S+) --skip-install/m, ''],
-    [
-      /Without `--skip-install`,[^.]*\./,
-      'If you have installed from git or from tarballs, add `--skip-install`.',
-    ],
   ],
   'docs/start/three-replicas.md': [
     [
-      /The packages are not published yet,[^]*?Commit the folder `vendor`\./,
-      '```sh\nnpm install @nest-cluster/core @nest-cluster/disk @nest-cluster/terminus @nest-cluster/management\n```',
+      /The packages are not published yet,[^]*?# in the application\n```/,
+      '```sh\nnpm install pg @nest-cluster/core @nest-cluster/postgres @nest-cluster/terminus @nest-cluster/management\n```',
     ],
     [/(?<=^npx nest add \S+) --skip-install/m, ''],
-    [/ even with `--skip-install`,/, ''],
-    [/, and copy `vendor` before it installs/, ''],
+    [/ A `Dockerfile` of your own must copy `vendor` before it installs\./, ''],
   ],
   'libs/core/README.md': [
     [/The package is not published yet\.[^]*?and run:/, 'In your application, run:'],

@@ -10,7 +10,7 @@ import { ClusterTestingModule, isolatedCluster, MemoryEngine } from '@nest-clust
 import { io } from 'socket.io-client';
 import { startIoApplication } from '../support/io-application.js';
 import { time, until } from '../support/virtual-nodes.js';
-import { AppModule as Readme, HealthController, Invoices } from './printed/readme-module.js';
+import { AppModule as WholeModule, HealthController, Invoices } from './whole-module.js';
 import { AppModule as CacheInvalidation } from '../../apps/examples/cache-invalidation/src/app.module.js';
 import { PriceCache } from '../../apps/examples/cache-invalidation/src/price-cache.js';
 import { AppModule as Chat } from '../../apps/examples/chat/src/app.module.js';
@@ -67,9 +67,9 @@ it.each(EXAMPLES)('%s compiles with its own settings', (name) => {
   expect(stdout.toString()).toBe('');
 });
 
-it("the README's module has a job that only the leader runs, and a check that finds each node ready", async () => {
+it('a module with a strategy in code has a job that only the leader runs, and a check that finds each node ready', async () => {
   const printed = jest.spyOn(console, 'log').mockImplementation(() => undefined);
-  const cluster = await ClusterTestingModule.start({ time: 'virtual', application: Readme });
+  const cluster = await ClusterTestingModule.start({ time: 'virtual', application: WholeModule });
   try {
     printed.mockClear();
     for (const node of cluster.nodes) {

@@ -1,5 +1,6 @@
 import { Controller, Get, Logger, Module } from '@nestjs/common';
-import { Cluster, ClusterCron, ClusterStore } from '@nest-cluster/core';
+import { Cron, ScheduleModule } from '@nestjs/schedule';
+import { Cluster, ClusterStore, LeaderOnly, NodeDownEvent, OnNodeDown } from '@nest-cluster/core';
 import { ClusterManagementModule } from '@nest-cluster/management';
 
 @Controller('visits')
@@ -17,15 +18,21 @@ export class VisitsController {
     return { visits, node: this.cluster.self.name, leader: this.cluster.leader?.name };
   }
 
-  @ClusterCron('*/10 * * * * *', { name: 'report' })
+  @Cron('*/10 * * * * *')
+  @LeaderOnly()
   async report(): Promise<void> {
     const visits = await this.store.get<number>('visits');
     this.logger.log(`${visits ?? 0} visits so far`);
   }
+
+  @OnNodeDown()
+  logDeparture({ node, reason }: NodeDownEvent): void {
+    this.logger.log(`${node.name} is down: ${reason}`);
+  }
 }
 
 @Module({
-  imports: [ClusterManagementModule.forRoot()],
+  imports: [ScheduleModule.forRoot(), ClusterManagementModule.forRoot()],
   controllers: [VisitsController],
 })
 export class VisitsModule {}

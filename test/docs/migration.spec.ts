@@ -1,16 +1,15 @@
-/** The code in `docs/start/migration.md` compiles, and the new one works. `redlock` is replaced by a stub. */
+/** The code in `docs/start/migration.md` compiles and works. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { Invoices } from './migration/cron-after.js';
 import { Prices } from './migration/redis-after.js';
-import { Ledger, PriceGateway } from './services.js';
+import { PriceGateway } from './services.js';
 
 const page = readFileSync(join(__dirname, '../../docs/start/migration.md'), 'utf8');
 
-it.each(['redis-before', 'redis-after', 'cron-after'])('shows code that is compiled here: %s', (example) => {
-  const code = readFileSync(join(__dirname, `migration/${example}.ts`), 'utf8');
-  expect(page).toContain(`\`\`\`ts\n${code.replace('../stubs/redlock.js', 'redlock')}\`\`\``);
+it('shows code that is compiled here', () => {
+  const code = readFileSync(join(__dirname, 'migration/redis-after.ts'), 'utf8');
+  expect(page).toContain(`\`\`\`ts\n${code}\`\`\``);
 });
 
 it('shows a set with a key for each member', async () => {
@@ -39,12 +38,7 @@ it('shows prices that all nodes share', async () => {
     time: 'virtual',
     module: (node) => ({
       imports: [node],
-      providers: [
-        Prices,
-        Invoices,
-        { provide: PriceGateway, useValue: { notify } },
-        { provide: Ledger, useValue: {} },
-      ],
+      providers: [Prices, { provide: PriceGateway, useValue: { notify } }],
     }),
   });
   try {

@@ -6,7 +6,6 @@ import { listPages, readExample, readPages } from './pages.js';
 const fence = (code: string): string => `\`\`\`ts\n${code}\`\`\``;
 
 it.each([
-  ['start/three-replicas', '../../apps/examples/cluster/src/shop.ts'],
   ['guides/transactions', 'transactions.spec.ts'],
   ['guides/transactions', 'orders/orders.e2e-spec.ts'],
   ['guides/leadership', 'poller-example.ts'],

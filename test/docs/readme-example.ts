@@ -1,5 +1,6 @@
 import { Injectable, Module } from '@nestjs/common';
-import { ClusterCron, ClusterStore, NodeUpEvent, OnNodeUp } from '@nest-cluster/core';
+import { Cron, ScheduleModule } from '@nestjs/schedule';
+import { ClusterStore, LeaderOnly, NodeUpEvent, OnNodeUp } from '@nest-cluster/core';
 
 @Injectable()
 export class Reports {
@@ -10,11 +11,12 @@ export class Reports {
     console.log(`${node.name} is up`);
   }
 
-  @ClusterCron('*/2 * * * * *', { name: 'report' }) // runs on the leader only
+  @Cron('*/2 * * * * *')
+  @LeaderOnly() // each tick starts once, on the leader
   async report(): Promise<void> {
     console.log('report', await this.store.update<number>('reports', (count = 0) => count + 1));
   }
 }
 
-@Module({ providers: [Reports] })
+@Module({ imports: [ScheduleModule.forRoot()], providers: [Reports] })
 export class ReportsModule {}

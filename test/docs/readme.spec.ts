@@ -3,10 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { ClusterBus, ClusterLocks } from '@nest-cluster/core';
-import { listPages, readPages } from './pages.js';
 import { ReportsModule } from './readme-example.js';
-import { coordinate } from './readme-coordination-example.js';
-import { example } from './readme-messages-example.js';
+import { coordinate } from './seat-example.js';
+import { example } from './message-kinds-example.js';
 
 const README = readFileSync(join(__dirname, '../../README.md'), 'utf8');
 
@@ -30,24 +29,10 @@ it('shows a listener that sees each other replica at a cold start', async () => 
   }
 });
 
-it('quotes the transaction of the guide, which runs with the real TypeORM', () => {
-  const [, code = 'no transaction'] = /```ts\n(await this\.dataSource[^]*?)\n```/.exec(README) ?? [];
-  expect(readPages('guides/transactions')).toContain(code.replace(/^/gm, '    '));
-});
-
-it('lists each page of the manual', () => {
-  const pages = listPages(
-    'start',
-    'guides',
-    'patterns',
-    'deploy',
-    'mesh',
-    'operate',
-    'runbooks',
-    'reference',
-  );
-  expect(pages.filter((page) => !README.includes(`(docs/${page}.md)`))).toEqual([]);
-});
+it.each(['start', 'guides', 'patterns', 'deploy', 'mesh', 'operate', 'runbooks', 'reference'])(
+  'links to the section %s',
+  (section) => expect(README).toContain(`(docs/${section})`),
+);
 
 it('links to a script that is compiled here', () => {
   const page = readFileSync(join(__dirname, '../../docs/patterns/lifecycle.md'), 'utf8');
@@ -73,11 +58,7 @@ it('contains a job whose count every node can read', async () => {
   }
 });
 
-it('shows messages that reach their handlers', async () => {
-  const code = readFileSync(join(__dirname, 'readme-messages-example.ts'), 'utf8');
-  const shown = code.slice(code.indexOf('  bus.publish'), code.indexOf('  return')).replace(/^ {2}/gm, '');
-  expect(README).toContain(`\`\`\`ts\n${shown}\`\`\``);
-
+it('each kind of message reaches its handlers', async () => {
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
     module: (node) => ({ imports: [node] }),
@@ -127,13 +108,7 @@ it.each(['testing-example', 'testing-unit-example', 'testing-application-example
   },
 );
 
-it('shows conditional writes and a lock', async () => {
-  const code = readFileSync(join(__dirname, 'readme-coordination-example.ts'), 'utf8');
-  const shown = code
-    .slice(code.indexOf("  await store.set('seat"), code.lastIndexOf('}'))
-    .replace(/^ {2}/gm, '');
-  expect(README).toContain(`\`\`\`ts\n${shown}\`\`\``);
-
+it('conditional writes and a lock work together', async () => {
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
     module: (node) => ({ imports: [node] }),

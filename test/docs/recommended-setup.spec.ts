@@ -5,7 +5,7 @@ const [, SETUP = ''] =
   /## Any number of nodes on an engine[^]*?```dotenv\n([^`]*)/.exec(readPages('start/choose-a-setup')) ?? [];
 const VARIABLES: readonly string[] = SETUP.match(/^CLUSTER_\w+/gm) ?? [];
 
-it.each(['Heroku', 'Cloud Run', 'Managed platforms'])(
+it.each(['Docker Compose', 'Heroku', 'Cloud Run', 'Managed platforms'])(
   'the recipe "%s" has each variable of the recommended setup',
   (heading) => {
     const recipe = readPages('deploy/platforms')
@@ -16,7 +16,7 @@ it.each(['Heroku', 'Cloud Run', 'Managed platforms'])(
 );
 
 it.each([
-  ...['compose', 'kubernetes', 'one-url'].map((name) => `deploy/${name}`),
+  ...['kubernetes', 'one-url'].map((name) => `deploy/${name}`),
   '../libs/postgres/README',
   '../libs/redis/README',
 ])('%s has each variable of the recommended setup', (page) => {

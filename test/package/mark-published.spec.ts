@@ -31,7 +31,8 @@ it('lets the pages install from npm, and changes nothing in a further run', () =
     'libs/core/README.md',
   ]) {
     expect(readCopy(page)).toMatch(/^npx nest add @nest-cluster\/core\s/m);
-    expect(readCopy(page)).not.toMatch(/--skip-install|--allow-git/);
+    // That section also shows how to install a commit that is not released.
+    expect(readCopy(page).split('\n## Installation\n')[0]).not.toMatch(/--skip-install|--allow-git/);
   }
   const before = PAGES.map(readCopy);
   expect(runScript().status).toBe(0);
@@ -43,7 +44,7 @@ it('changes no page if one of them has other words', () => {
   const before = PAGES.map(readCopy);
   expect(runScript()).toMatchObject({
     status: 1,
-    stderr: expect.stringContaining('installation.md no longer has'),
+    stderr: expect.stringContaining('getting-started.md no longer has'),
   });
   expect(PAGES.map(readCopy)).toEqual(before);
 });

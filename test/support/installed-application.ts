@@ -11,7 +11,7 @@ import { run } from './packing.js';
 import { until } from './until.js';
 
 const ROOT = join(__dirname, '../..');
-const NEST = ['common', 'core', 'platform-express', 'terminus'].map((name) => `@nestjs/${name}`);
+const NEST = ['common', 'core', 'platform-express', 'schedule', 'terminus'].map((name) => `@nestjs/${name}`);
 const TOOLS = ['@nestjs/cli', '@nestjs/schematics', '@types/node', 'typescript'];
 
 const MODULE = `import { Module } from '@nestjs/common';
