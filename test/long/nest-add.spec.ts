@@ -103,13 +103,13 @@ it(
 
 describePostgres('an application with a client of PostgreSQL', () => {
   it(
-    'gets that engine with indexed schedules, if nobody answers the question',
+    'gets that engine, if nobody answers the question',
     async () => {
       const shop = createApplication('guest', '11', ['postgres'], ['pg']);
       run(shop, 'npx', ADD);
       const read = (path: string): string => readFileSync(join(shop, path), 'utf8');
       expect(read('compose.cluster.yaml')).toContain('CLUSTER_ENGINE: postgres:');
-      expect(read('src/app.module.ts')).toContain("ClusterModule.forRoot({ schedules: 'indexed' })");
+      expect(read('src/app.module.ts')).toContain('ClusterModule.forRoot()');
       run(shop, 'npm', ['run', 'build']);
       const server = scope.own(await PostgresServer.start());
       const leases = `select cluster from nest_cluster.nest_cluster_leases where cluster !~ ' secret$'`;

@@ -28,8 +28,7 @@ describe('nest add @nest-cluster/core', () => {
       expect(files.get('compose.cluster.yaml')?.match(/CLUSTER_\w+: \w+/gu)).toEqual([
         `CLUSTER_ENGINE: ${name}`,
       ]);
-      const settings = ['postgres', 'redis'].includes(name) ? "{ schedules: 'indexed' }" : '';
-      expect(files.get('src/app.module.ts')).toContain(`imports: [ClusterModule.forRoot(${settings})]`);
+      expect(files.get('src/app.module.ts')).toContain('imports: [ClusterModule.forRoot()]');
     },
   );
 

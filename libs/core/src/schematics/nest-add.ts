@@ -91,10 +91,7 @@ function addModules(
       module.add(from, 'imports', `${name}.${call}`);
   };
   const added: string[] = [];
-  const hasIndex = options.strategy === 'postgres' || options.strategy === 'redis';
-  // On Kubernetes, the manifests have all settings.
-  const settings = hasIndex && !isOnKubernetes ? "{ schedules: 'indexed' }" : '';
-  register('@nest-cluster/core', 'ClusterModule', `forRoot(${settings})`);
+  register('@nest-cluster/core', 'ClusterModule', 'forRoot()');
   if (isOnKubernetes || uses('@nestjs/terminus')) {
     added.push('@nest-cluster/terminus');
     const extension = (module.usesFileExtensions ?? manifest.type === 'module') ? '.js' : '';
