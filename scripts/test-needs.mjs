@@ -49,6 +49,7 @@ const NEEDS = {
   'test/cluster/deploy': ['SQLite'],
   'test/cluster/disk': ['SQLite'],
   'test/cluster/disk-full': ['root'],
+  'test/cluster/engine-faults': ['Linux', 'the git history', 'tar', 'initdb', 'redis-server'],
   'test/cluster/host-names': ['Linux', 'namespaces'],
   'test/cluster/local-users': ['Linux', 'namespaces'],
   'test/cluster/released-engines': ['the git history', 'tar', 'initdb'],

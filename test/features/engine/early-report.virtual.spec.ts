@@ -1,12 +1,13 @@
 /** A node whose connections have closed is reported early, and may still work (G5, G11). */
 import { Injectable } from '@nestjs/common';
-import { ClusterCrons, LeaderOnly, OnClusterSchedule } from '@nest-cluster/core';
+import { ClusterCrons, ClusterLeadership, LeaderOnly, OnClusterSchedule } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 
 let cluster: ClusterTestingModule;
 let leader: TestNode;
 let other: TestNode;
 let runs: number;
+let endReads: () => void;
 
 @Injectable()
 class Reports {
@@ -17,7 +18,7 @@ class Reports {
 
   @LeaderOnly({ forward: true })
   async read(): Promise<void> {
-    await new Promise(() => undefined);
+    await new Promise<void>((resolve) => (endReads = resolve));
   }
 }
 
@@ -65,4 +66,18 @@ it('ends a call that was forwarded to such a leader before the next one leads', 
   cutOff(leader);
   await cluster.eventually('the call fails', () => hasFailed, 3_000);
   expect(leader.isLeader).toBe(true);
+});
+
+it('lets a former leader that still answers finish a forwarded call', async () => {
+  const call = other.get(Reports).read();
+  await cluster.advance(10);
+  leader.get(ClusterLeadership).stepDown();
+  await cluster.eventually(
+    'another node leads',
+    () => cluster.nodes.some((node) => node !== leader && node.isLeader),
+    25_000,
+  );
+  await cluster.advance(3_000);
+  endReads();
+  await expect(cluster.finish(call)).resolves.toBeUndefined();
 });

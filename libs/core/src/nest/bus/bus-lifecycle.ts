@@ -43,6 +43,12 @@ export class BusLifecycle {
     explorer.register('forward', (subscription, label, _handle, target) =>
       forward(bus, electionOf(target.method, leadership) ?? leadership, filters, subscription, label, target),
     );
+    const reviewRequests = (): void => {
+      const data = node.running?.data;
+      if (data?.isMember) data.bus.formerLeaders?.review();
+    };
+    for (const type of ['leaderChanged', 'electionChanged'] as const)
+      bus.events.subscribe(type, reviewRequests, 'the requests to a leader');
     let streamsUntil = Infinity;
     const unfinished = (): readonly object[] => {
       const { data } = node.started();

@@ -71,7 +71,8 @@ export async function requestLeader(
       throw noHandler;
     if (to !== undefined && !unable.has(to.incarnation)) {
       try {
-        return await bus().request({ to, topic, timeoutMs: left, signal, take }, body, { by: 'leader' });
+        const ask = { to, topic, timeoutMs: left, signal, take, election: leadership };
+        return await bus().request(ask, body, { by: 'leader' });
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
         if (error.code === 'CLUSTER_NO_HANDLER') {

@@ -17,6 +17,7 @@ import {
 } from '../../wire/index.js';
 import type { ChannelListener, Links } from '../data-plane/links.js';
 import type { AwaitedWrites } from './awaited-writes.js';
+import { FormerLeaders } from './former-leaders.js';
 import { HeldMessages } from './held-messages.js';
 import { ReturningNodes } from './returning-nodes.js';
 import type { EarlyMessages } from './early-messages.js';
@@ -44,6 +45,8 @@ export interface MessageBusConfig {
 export class MessageBus {
   /** Set until this node has met the running nodes. */
   early: EarlyMessages | undefined;
+  /** Undefined in a mesh, which soon reports a dead node, and tells it from a blocked one. */
+  readonly formerLeaders: FormerLeaders | undefined;
   private readonly outbox: Outbox;
   private readonly inbox: Inbox;
   private readonly requests: PendingRequests;
@@ -86,6 +89,7 @@ export class MessageBus {
         runtime.wall,
       );
     this.requests = new PendingRequests(runtime, (to, id) => this.send(to, { type: 'abort', id }));
+    if (config.published !== undefined) this.formerLeaders = new FormerLeaders(this, this.requests, runtime);
     this.inbox = new Inbox({
       answer: (to, id, result) => this.answer(to, id, result),
       fail: (to, id, failure) => this.send(to, { type: 'failure', id, failure }),

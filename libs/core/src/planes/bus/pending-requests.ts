@@ -22,6 +22,8 @@ export interface Ask {
   readonly signal: AbortSignal | undefined;
   /** Set if the caller reads a stream. */
   readonly take?: TakePart | undefined;
+  /** Set if the request is for the leader of this election. */
+  readonly election?: { readonly leader: { readonly incarnation: string } | null };
 }
 
 interface Waiting {
@@ -125,10 +127,14 @@ export class PendingRequests {
   }
 
   /** This node can no longer answer. */
-  lost({ incarnation }: Pick<NodeInfo, 'incarnation'>, why: string): void {
+  lost(
+    { incarnation }: Pick<NodeInfo, 'incarnation'>,
+    why: string,
+    isAffected?: (ask: Ask) => boolean,
+  ): void {
     for (const [id, { ask, reject }] of this.waiting) {
       const { to, topic } = ask;
-      if (to.incarnation !== incarnation) continue;
+      if (to.incarnation !== incarnation || isAffected?.(ask) === false) continue;
       this.take(id);
       reject(
         new ClusterError(
