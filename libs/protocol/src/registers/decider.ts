@@ -6,12 +6,13 @@ import { invariant } from '../error.js';
 import type { Incarnation } from '../node.js';
 import type { RegisterContext } from './context.js';
 import { Followers } from './followers.js';
+import { Burst } from './held-changes.js';
 import type { Position, RegisterChange, RegisterMessageOf, RegisterOutcome } from './message.js';
 import { Operations } from './operations.js';
 import { startOf } from './replica.js';
 import type { Asked } from './waiters.js';
 import { Seating } from './seating.js';
-import { isLock, ROSTER } from './keys.js';
+import { isLock, isUnwatchedLock, ROSTER } from './keys.js';
 import { CommitMark } from './commit-mark.js';
 
 /** `needsCopy`: the quorum includes the caller, which has not acknowledged the version of the outcome yet. */
@@ -33,6 +34,7 @@ export class Decider {
   private readonly followers: Followers;
   private readonly operations: Operations;
   private readonly mark = new CommitMark();
+  private readonly burst = new Burst();
   private readonly seating: Seating | undefined;
   /** The state that the followers copy, unless they have it. */
   private base: Position | null;
@@ -114,6 +116,7 @@ export class Decider {
     const isFirst = this.operations.first === undefined;
     this.operations.execute(asked);
     if (isFirst) this.releaseAnswers();
+    this.releaseNeededChanges();
   }
 
   cancel(from: Incarnation, id: number): void {
@@ -207,16 +210,23 @@ export class Decider {
   /** Sends the changes of this turn. */
   flush(): void {
     if (!this.waits) return;
-    this.sendChanges();
+    this.sendChanges(this.findSufficientCaller());
     this.releaseAnswers();
+    this.releaseNeededChanges();
   }
 
-  sendChanges(): void {
+  /** With `first`, only that follower gets the changes at once. */
+  sendChanges(first?: Incarnation): void {
     const { outbox, context, term, version, sent: after } = this;
     if (outbox.length === 0) return;
     this.outbox = [];
-    context.send(this.followers.reading, { type: 'changes', term, after, version, changes: outbox });
     this.sent = version;
+    const { reading } = this.followers;
+    const message = { type: 'changes', term, after, version, changes: outbox } as const;
+    if (first === undefined || !reading.includes(first)) return context.send(reading, message);
+    context.send([first], message);
+    const others = reading.filter((peer) => peer !== first);
+    context.held.hold(others, message, context.now.mono);
   }
 
   /** Answers operations whose changes a quorum has. */
@@ -235,11 +245,30 @@ export class Decider {
   /** Pending answers are unknown. */
   end(): void {
     this.outbox = [];
+    this.context.held.release();
     this.operations.end();
   }
 
   private get version(): number {
     return this.context.table.current.version;
+  }
+
+  /**
+   * The caller of a burst that is a quorum with this node. Only changes of locks may reach the others late, because applications read
+   * entries from their own copy. A leader that steps down holds nothing back, or a follower would copy the state of the next one (K7).
+   */
+  private findSufficientCaller(): Incarnation | undefined {
+    const { context, version } = this;
+    const caller = this.operations.first?.from;
+    if (caller === undefined || caller === context.self || context.leader !== context.self) return undefined;
+    if (!this.outbox.every(({ key }) => isUnwatchedLock(key, context.table.all))) return undefined;
+    if (!this.burst.add(context.now.mono)) return undefined;
+    return this.followers.acknowledged(caller, version) >= version ? caller : undefined;
+  }
+
+  /** An answer that waits for acknowledgements must not wait for the timer of the held changes. */
+  private releaseNeededChanges(): void {
+    if (!this.waits && this.operations.first !== undefined) this.context.held.release();
   }
 
   /** Grants no lock until an unknown one with this time to live has ended (X1). */

@@ -3,7 +3,7 @@
  */
 import { isObservable } from 'rxjs';
 import { Inject, Injectable } from '@nestjs/common';
-import { ALL_LOCKS_BAR, barOf, ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
+import { ALL_LOCKS_BAR, barOf, ClusterError, PERMIT_PREFIX, STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { checkKey, Samples, StoreValue, type ListedRegister } from '../../planes/index.js';
 import type { Durations } from '../../ports/durations.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js';
@@ -17,7 +17,7 @@ import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { traced } from '../tracing/traced.js';
 import { settlesWithin } from '../with-timeout.js';
 import { LockClaim } from './lock-claim.js';
-import { nameOf, PERMIT_PREFIX, queueKeyOf, withoutSlot } from './lock-names.js';
+import { nameOf, queueKeyOf, withoutSlot } from './lock-names.js';
 import { LockHandovers } from './lock-handovers.js';
 import { requestOf, type LockOptions, type LockRequest } from './lock-options.js';
 import { PermitLines } from './permit-line.js';

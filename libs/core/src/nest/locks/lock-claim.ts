@@ -158,11 +158,13 @@ export class LockClaim {
     for (const [at, key] of keys.entries()) {
       const waitMs = Math.max(0, until - decisions.runtime.mono());
       const plan = { key: this.names[at] as string, value, ttlMs, waitMs };
+      const { ends } = this.handovers;
       const lease = new HeldLease(plan, decisions, (why, cause) => this.lose(key, why, cause));
       this.leases = this.leases.concat(lease);
       const revision = await decisions.turn.spend(lease.acquired);
       if (this.state !== 'waiting' || revision === undefined) return key;
-      this.hasWaited ||= lease.wasTaken;
+      // The copy of this node may not have shown the last holder yet, but it shows that holder's end before the grant (C19).
+      this.hasWaited ||= lease.wasTaken || this.handovers.hasEndedSince(plan.key, ends);
       token = Math.max(token, revision);
     }
     return token;

@@ -13,7 +13,7 @@ const BUCKETS = 4_096;
 
 export class LockHandovers {
   /** Number of locks of other nodes that have ended. */
-  private ends = 0;
+  ends = 0;
   /** The value of `ends` after the last such lock in each bucket. */
   private readonly lastEnds = new Float64Array(BUCKETS);
   /** The counters before this node last caught up. */
@@ -28,6 +28,11 @@ export class LockHandovers {
     this.lastEnds[bucketOf(name)] = ++this.ends;
   }
 
+  /** Whether another node may have held this lock since `ends` had that value. */
+  hasEndedSince(name: string, ends: number): boolean {
+    return ends !== this.ends && (this.lastEnds[bucketOf(name)] as number) > ends;
+  }
+
   /** A new incarnation has a new copy of the store. */
   forgetStore(): void {
     this.covered = undefined;
@@ -37,13 +42,10 @@ export class LockHandovers {
   hasWrites(names: readonly string[], token: number): boolean {
     const { registers } = this.decisions;
     if (registers.hasEarlierWrites()) return true;
-    const { covered, lastEnds } = this;
+    const { covered } = this;
     if (covered?.gaps === undefined || covered.gaps !== registers.gaps) return false;
     if (!registers.hasCopied(token) || !this.store.isReady) return false;
-    return (
-      covered.ends === this.ends ||
-      names.every((name) => (lastEnds[bucketOf(name)] as number) <= covered.ends)
-    );
+    return !names.some((name) => this.hasEndedSince(name, covered.ends));
   }
 
   async receiveWrites(token: number): Promise<void> {

@@ -1,7 +1,5 @@
 /** The names of the registers of locks and permits. They are stored, and nodes of different versions must agree on them. */
-
-/** An application may lock any key, also one with this prefix. A lock with the name of a slot occupies that slot, so Z6 holds. */
-export const PERMIT_PREFIX = 'nest-cluster:permit:';
+import { PERMIT_PREFIX } from '@nest-cluster/protocol';
 
 const SLOT = new RegExp(`^lock:${PERMIT_PREFIX}\\d+:`);
 
