@@ -7,6 +7,8 @@ import { fileURLToPath } from 'node:url';
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const CACHE = join(ROOT, 'node_modules/.cache/bench');
 const PACKAGES = ['protocol', 'core', 'cache', 'throttler', 'socket-io', 'redis', 'postgres'];
+/** The build finds these by their path, and does not import them. */
+const OPENED_BY_BUILD = ['typescript-7', '@exodus', 'parse-duration'];
 
 export const CURRENT = { name: 'nest-cluster', program: (file) => file };
 
@@ -40,7 +42,8 @@ function compiled(commit) {
   execFileSync('git', ['archive', '-o', join(folder, 'source.tar'), commit, ...paths], { cwd: ROOT });
   const there = { cwd: folder, stdio: 'inherit' };
   execFileSync('tar', ['xf', 'source.tar'], there);
-  symlinkSync(join(ROOT, 'node_modules/typescript-7'), join(folder, 'node_modules/typescript-7'));
+  for (const name of OPENED_BY_BUILD)
+    symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
   // Without a check, because the typings of the dependencies move on.
   const config = join(folder, 'tsconfig.base.json');
   const { compilerOptions } = JSON.parse(readFileSync(config, 'utf8'));

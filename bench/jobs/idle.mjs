@@ -2,6 +2,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { k } from '../figures.mjs';
+import { IDLE_FLAGS } from '../processes.mjs';
+import { systemMicros } from '../processor-time.mjs';
 import { LATENCY_MS, NODE, withSystems } from './main.mjs';
 import { ENV } from './queues.mjs';
 
@@ -16,26 +18,32 @@ export function benchIdle(options, row) {
       title: at === 0 ? title : `${title}, ${name}`,
       system: 'cluster',
       engine,
+      isBeside: at > 0,
       file: program(NODE),
     })),
   );
   return withSystems(
     all,
     { ...options, builds: [] },
-    { env: ENV, latencyMs: LATENCY_MS },
+    { env: ENV, latencyMs: LATENCY_MS, flags: IDLE_FLAGS },
     async (systems) => {
       const ms = options.quick ? 20_000 : 60_000;
-      const readAfter = (waitMs) => pause(waitMs).then(() => Promise.all(systems.map(readCounters)));
+      const read = async (system) => [systemMicros(system), ...(await readCounters(system))];
+      const readAfter = (waitMs) => pause(waitMs).then(() => Promise.all(systems.map(read)));
       const [before, after] = [await readAfter(SETTLE_MS), await readAfter(ms)];
-      for (const [at, { title }] of systems.entries()) {
-        const [requests, commands, bytes] = after[at].map(
-          (count, index) => ((count - before[at][index]) * DAY_MS) / ms,
-        );
+      const days = after.map((counts, at) =>
+        counts.map((count, index) => ((count - before[at][index]) * DAY_MS) / ms),
+      );
+      for (const [at, { title, engine, isBeside }] of systems.entries()) {
+        const [, requests, commands, bytes] = days[at];
+        const current = days[systems.findIndex((system) => system.engine === engine)];
+        const ratioAt = (index) => (current[index] / days[at][index]).toFixed(2);
         row(title, {
           columns: {
             'statements or scripts': k(requests),
             'commands, with those in scripts': commands ? k(commands) : '',
             sent: bytes ? `${Math.round(bytes / 1e6)} MB` : '',
+            ...(isBeside && { 'now, of this': `${ratioAt(1)} in requests, ${ratioAt(0)} in processor time` }),
           },
         });
       }
