@@ -47,6 +47,8 @@ export class StoreBudget {
   private unmeasured: { readonly since?: object; bytes: number } = { bytes: 0 };
   private cancel: Cancel | undefined;
   private hasWarned = false;
+  /** The size at the last check, if that had nothing to report or to evict, and no limit has changed since. */
+  private calmBytes: number | undefined;
   private cachesYieldUntil = -Infinity;
 
   constructor(
@@ -150,6 +152,7 @@ export class StoreBudget {
 
   /** Reviews the budget soon, and again until there is nothing left to report. */
   watch(): void {
+    this.calmBytes = undefined;
     this.cancel ??= onGrid(GRID_MS, () => this.check(), inBackground(this.runtime));
   }
 
@@ -159,8 +162,16 @@ export class StoreBudget {
   }
 
   private check(): void {
+    const { bytes } = this;
+    if (bytes === this.calmBytes) return;
     this.review();
     if (this.bytes > this.limitOf('cache')) this.makeRoom();
+    const isCalm =
+      this.access.isReady &&
+      bytes < this.ampleBytes &&
+      !this.limits.hasReached &&
+      !this.access.provider?.engineMemory;
+    this.calmBytes = isCalm ? bytes : undefined;
     if (this.access.provider?.reportsEachChange && !this.limits.hasReached) this.rest();
   }
 

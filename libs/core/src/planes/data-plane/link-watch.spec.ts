@@ -54,7 +54,16 @@ describe('LinkWatch', () => {
   });
 
   it('also reports a link on which this node sends nothing (W7)', () => {
-    pass(5_000);
+    pass(11_900);
+    expect(reports).toEqual([]);
+    pass(3_100);
+    expect(reports).toEqual(['ask', 'dead']);
+  });
+
+  it('reports an idle link within 5 s after its next use (W7)', () => {
+    pass(6_000);
+    watch.sent(link);
+    pass(4_000);
     expect(reports).toEqual(['ask', 'dead']);
   });
 
@@ -71,7 +80,7 @@ describe('LinkWatch', () => {
     const links = [link, ...Array.from({ length: 19 }, (_, at) => watch.opened(`peer ${at}` as Incarnation))];
     const asked = (): WatchedLink[] => links.filter(({ state }) => state === 'asked');
     const all = new Set<WatchedLink>();
-    pass(1_000);
+    pass(11_000);
     for (let second = 0; second < links.length; second++) {
       pass(1_000);
       expect(asked()).toHaveLength(1);

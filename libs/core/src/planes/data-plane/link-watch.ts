@@ -11,6 +11,8 @@ import type { TransportCounters } from '../../ports/transport.js';
 const CHECK_MS = 1_000;
 /** Number of checks without a frame after which the peer may be asked for an answer. */
 const ASK_CHECKS = 2;
+/** The same for a link on which this node has sent nothing. Each question wakes up both nodes. */
+const IDLE_CHECKS = 12;
 /** Number of further checks after which the link counts as dead. */
 const ANSWER_CHECKS = 3;
 
@@ -95,7 +97,7 @@ export class LinkWatch {
       else if (link.state === 'asked') this.judge(link);
       else if (link.checks < ASK_CHECKS) continue;
       else if (link.state === 'sent') this.ask(link);
-      else if (link.checks > (longest?.checks ?? 0)) longest = link;
+      else if (link.checks > (longest?.checks ?? IDLE_CHECKS - 1)) longest = link;
     }
     if (longest !== undefined) this.ask(longest);
   }
