@@ -68,16 +68,22 @@ it('ends a call that was forwarded to such a leader before the next one leads', 
   expect(leader.isLeader).toBe(true);
 });
 
-it('lets a former leader that still answers finish a forwarded call', async () => {
-  const call = other.get(Reports).read();
-  await cluster.advance(10);
-  leader.get(ClusterLeadership).stepDown();
-  await cluster.eventually(
-    'another node leads',
-    () => cluster.nodes.some((node) => node !== leader && node.isLeader),
-    25_000,
-  );
-  await cluster.advance(3_000);
-  endReads();
-  await expect(cluster.finish(call)).resolves.toBeUndefined();
-});
+it.each([0, 1_000])(
+  'lets a former leader finish a forwarded call if packets wait for %i ms',
+  async (delayMs) => {
+    const call = other.get(Reports).read();
+    await cluster.advance(10);
+    for (const { pubSub } of cluster.engine.connections) Object.assign(pubSub, { delayMs });
+    cluster.engine.fault = ({ part, type }) =>
+      part === 'pubSub' && type === 'event' ? { delayMs } : undefined;
+    leader.get(ClusterLeadership).stepDown();
+    await cluster.eventually(
+      'another node leads',
+      () => cluster.nodes.some((node) => node !== leader && node.isLeader),
+      25_000,
+    );
+    await cluster.advance(4_000);
+    endReads();
+    await expect(cluster.finish(call)).resolves.toBeUndefined();
+  },
+);

@@ -279,6 +279,16 @@ describePostgres('a guest in PostgreSQL', () => {
     await run(1, async () => (await count('bytes is null')) === 0);
   });
 
+  it('says that packets may wait once any node of the cluster is behind a pooler', async () => {
+    const [{ pubSub }, signal] = [await connect(), signalOf(scope)];
+    await pubSub.publish([{ channel: 'all', text: 'one' }], signal);
+    expect(pubSub.delayMs).toBe(0);
+    const pooled = await connect({ url: urlOf(scope.own(await startPgBouncer(server.port)).port) });
+    await listenTo(pooled, signal, 'all');
+    await pubSub.publish([{ channel: 'all', text: 'two' }], signal);
+    expect(pubSub.delayMs).toBe(1_000);
+  });
+
   it('connects again behind a pooler in statement mode', async () => {
     const address = scope.own(new Proxy(scope.own(await startPgBouncer(server.port, 'statement')).port));
     const [connection, locker] = [await connect({ url: await address.url() }), await session()];

@@ -23,6 +23,8 @@ export interface EnginePacket {
 export interface PubSub {
   /** Maximum length of the text of a packet. At least 4,000. */
   readonly textMax: number;
+  /** Optional. Longest time for which a packet waits because its receiver polls, in milliseconds. It may change. Default: 0. */
+  readonly delayMs?: number;
   /**
    * Calls `heard` for each packet in the channel, also for those of this node. Calls `began` once, as soon as later packets
    * will arrive. Resolves when the signal aborts. If the subscription is lost or refused, it resolves or rejects earlier, and

@@ -22,6 +22,7 @@ import type { Database } from '../client/database.js';
 import type { Schema } from '../client/schema.js';
 import type { Table } from '../client/table.js';
 import { contactsIn, contactTable } from '../discovery/contact-table.js';
+import { POLL_MS } from '../store/change-listener.js';
 import { EntryStore } from '../store/entry-store.js';
 
 /** Time for which a reader stays registered, in milliseconds. */
@@ -51,6 +52,8 @@ export function markSessions(sessions: ContactRegistry): ContactRegistry {
 export class PostgresPubSub implements PubSub {
   /** A notification has less than 8,000 bytes. */
   readonly textMax = 7_900;
+  /** Each `publish` shows whether some node of the cluster polls. */
+  delayMs = 0;
   /** The value of `cluster` in the rows of readers. */
   readonly readersRow: string;
   private readonly secret: ChannelSecret;
@@ -119,6 +122,7 @@ export class PostgresPubSub implements PubSub {
       await orAborted(secret.renew(), signal);
       return this.publish(packets, signal);
     }
+    this.delayMs = hasReaders === 'true' ? POLL_MS.missingAndQuiet : 0;
     if (hasReaders === 'true') await this.entries.publish(packets, signal);
   }
 

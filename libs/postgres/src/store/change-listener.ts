@@ -10,7 +10,7 @@ import type { Channel } from '../client/channel.js';
 import { SECRET_CHANNEL, type EntryTable } from './entry-table.js';
 
 /** Interval of reads, in milliseconds: before and after notifications have proved to work, and without them. */
-const POLL_MS = { connecting: 20, listening: 5_000, missing: 250, missingAndQuiet: 1_000 };
+export const POLL_MS = { connecting: 20, listening: 5_000, missing: 250, missingAndQuiet: 1_000 };
 /** Time without a change after which the entries count as quiet, in milliseconds. */
 const QUIET_MS = 3_000;
 /** Delay before notifications are requested again, in milliseconds. */

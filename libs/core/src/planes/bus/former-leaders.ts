@@ -19,6 +19,7 @@ export class FormerLeaders {
     private readonly bus: Pick<MessageBus, 'request' | 'isLeaving'>,
     private readonly requests: PendingRequests,
     private readonly runtime: Runtime,
+    private readonly readDelayMs: () => number,
   ) {}
 
   /** Many elections may change at once, so they share one look at the requests. */
@@ -36,7 +37,9 @@ export class FormerLeaders {
   /** Nodes of every release refuse this topic while they stay, and that is answer enough. */
   private async askForAnswer(to: NodeInfo): Promise<void> {
     this.asked.add(to.incarnation);
-    const ask = { to, topic: LEAVING_TOPIC, timeoutMs: ANSWER_MS, signal: undefined };
+    // The question and the answer may each wait for a poll.
+    const timeoutMs = ANSWER_MS + 2 * this.readDelayMs();
+    const ask = { to, topic: LEAVING_TOPIC, timeoutMs, signal: undefined };
     try {
       await this.bus.request(ask, undefined, { by: 'name' });
     } catch (error) {

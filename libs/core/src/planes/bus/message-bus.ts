@@ -40,6 +40,8 @@ export interface MessageBusConfig {
   readonly runtime: Runtime;
   /** Called for each message to all nodes, by a backend that finds lost messages itself. */
   readonly published?: (topic: string) => void;
+  /** Set on an engine. Returns the `delayMs` of its `pubSub`. */
+  readonly readDelayMs?: () => number;
 }
 
 export class MessageBus {
@@ -89,7 +91,8 @@ export class MessageBus {
         runtime.wall,
       );
     this.requests = new PendingRequests(runtime, (to, id) => this.send(to, { type: 'abort', id }));
-    if (config.published !== undefined) this.formerLeaders = new FormerLeaders(this, this.requests, runtime);
+    if (config.readDelayMs !== undefined)
+      this.formerLeaders = new FormerLeaders(this, this.requests, runtime, config.readDelayMs);
     this.inbox = new Inbox({
       answer: (to, id, result) => this.answer(to, id, result),
       fail: (to, id, failure) => this.send(to, { type: 'failure', id, failure }),

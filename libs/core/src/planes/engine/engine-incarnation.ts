@@ -106,6 +106,7 @@ export class EngineIncarnation implements LockLife {
       links: this.packets,
       runtime,
       published: (topic) => this.absent.countMessage(topic),
+      readDelayMs: () => connection.pubSub.delayMs ?? 0,
     });
   }
 
