@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { baseOf, defaultClusterName, defaultNodeName } from './node-address.js';
+import { baseOf, defaultClusterName, defaultNodeName, isTestCluster } from './node-address.js';
 import { OtherApplications } from '../mesh/discovery/other-applications.js';
 import { resolveOptions } from '../features.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
@@ -53,6 +53,12 @@ describe('the default cluster name', () => {
     expect(defaultClusterName(env, at(runner, 'orders'))).toBe(`orders-test-${process.pid}`);
     expect(defaultClusterName({ VITEST: 'true' }, at(runner, 'orders'))).toBe(`orders-test-${process.pid}`);
     expect(defaultClusterName(env, at('orders/dist/main.js', 'orders'))).toBe('orders');
+  });
+
+  it('marks the cluster of a test only in a test runner, because a container can have the same name and process id', () => {
+    const name = `shop-test-${process.pid}`;
+    expect(isTestCluster(name, { JEST_WORKER_ID: '1' })).toBe(true);
+    expect(isTestCluster(name, { NODE_ENV: 'production' })).toBe(false);
   });
 
   it('is overridden by the option and by CLUSTER_NAME', () => {

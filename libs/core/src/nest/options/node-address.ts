@@ -84,9 +84,12 @@ export function defaultClusterName(env: Environment, place?: ProcessPlace): stri
   return isTestRunner(env, place) ? `${name}-test-${process.pid}` : name;
 }
 
-/** True for the default name in this test runner, which no other process has. */
-export function isTestCluster(cluster: string): boolean {
-  return cluster.endsWith(`-test-${process.pid}`);
+/**
+ * True for the default name in this test runner, which no other process has. The name alone is no proof, because each container of a
+ * cluster `shop-test-1` has the process id 1.
+ */
+export function isTestCluster(cluster: string, env: Environment = process.env): boolean {
+  return cluster.endsWith(`-test-${process.pid}`) && isTestRunner(env);
 }
 
 function packageName(env: Environment): string {
