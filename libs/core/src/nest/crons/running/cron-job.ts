@@ -405,7 +405,8 @@ export class CronJob {
       role === 'leader'
         ? !leadership.isSuspended && mayStartTicks(cluster)
         : role === 'standIn' && this.owners.reachesQuorum();
-    return isRunner && clock.isSure(() => this.owners.countUp() - 1);
+    // A job that already runs by this clock does not wait for that of a node that joins.
+    return isRunner && (this.wasRunner || clock.isSure(() => this.owners.countUp() - 1));
   }
 
   private findPlacement(): Placement {
