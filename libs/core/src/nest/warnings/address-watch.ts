@@ -10,12 +10,9 @@ import { addressNow } from '../options/node-address.js';
 
 /** Interval of the checks, in milliseconds. */
 const CHECK_MS = 2_000;
-/** The same while all members are up, which a wrong address soon ends. Listing the interfaces is costly. */
-const CALM_CHECK_MS = 10_000;
 
 export class AddressWatch {
   private cancel: Cancel | undefined;
-  private skipped = 0;
 
   constructor(
     private readonly plane: Pick<ControlPlane, 'view' | 'move'>,
@@ -36,12 +33,7 @@ export class AddressWatch {
   }
 
   private check(): void {
-    const { self, state, members } = this.plane.view();
-    const isCalm =
-      state === 'green' && members.length > 1 && members.every(({ status }) => status !== 'suspect');
-    if (isCalm && ++this.skipped < CALM_CHECK_MS / CHECK_MS) return;
-    this.skipped = 0;
-    const advertised = parseContactPoint(self.address);
+    const advertised = parseContactPoint(this.plane.view().self.address);
     if (advertised === undefined) return;
     const before = advertised.host.includes(':') ? `[${advertised.host}]` : advertised.host;
     const host = this.now(before, advertised.port, this.found());
