@@ -121,8 +121,12 @@ describe('LinkWatch', () => {
     expect(reports).toEqual(['ask', 'dead']);
   });
 
-  it('reports a dead link although this process or the peer is blocked again and again', () => {
-    for (let round = 0; round < 5; round++) {
+  it.each([
+    ['a used', 5],
+    ['an idle', 15],
+  ])('reports %s link although this process or the peer is blocked again and again', (kind, rounds) => {
+    if (kind === 'a used') watch.sent(link);
+    for (let round = 0; round < rounds; round++) {
       pass(2_000, 2_000);
       watch.setBlocked(peer, true);
       pass(1_000);
@@ -133,6 +137,7 @@ describe('LinkWatch', () => {
   });
 
   it('reports no link after a pause of this process', () => {
+    watch.sent(link);
     pass(4_000);
     pass(10_000, 10_000);
     expect(reports).toEqual(['ask']);

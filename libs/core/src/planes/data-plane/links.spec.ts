@@ -115,7 +115,8 @@ describe('Links', () => {
       transportListener.closed(incarnation);
       transportListener.opened(node);
       sent.length = 0;
-      jest.advanceTimersByTime(6_000);
+      // The link is idle, so the question comes after 12 s.
+      jest.advanceTimersByTime(16_000);
       expect(sent).toEqual([`${LINK_FRAMES.ask}:1`, ...(isClosed ? ['closed'] : [])]);
       links.end();
     });
