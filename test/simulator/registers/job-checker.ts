@@ -1,7 +1,7 @@
 /**
  * Checks the runs of a job whose ticks are a second apart:
  *
- * - C2: runs do not overlap, and ticks start in order.
+ * - C2: runs do not overlap, and ticks start in order, unless a manual run has set the schedule back.
  * - C3: a tick starts again only if its run was interrupted, and never with `atMostOnce`.
  * - C4: the ticks between two runs are missed ones, and the record counts them.
  *
@@ -26,6 +26,7 @@ export class JobChecker {
   private last: Started | undefined;
   /** The record may be lost or outdated. */
   private isLost = false;
+  private isSetBack = false;
 
   constructor(
     private readonly guarantee: CronGuarantee,
@@ -43,6 +44,11 @@ export class JobChecker {
     this.forget();
   }
 
+  /** The next new tick may be an earlier one. A run that was interrupted is repeated before it. */
+  setBack(): void {
+    this.isSetBack = true;
+  }
+
   began(run: StoredRun, missed: number): void {
     const started = { run, missed, isRunning: true, isInterrupted: this.isLost };
     const other = this.running.find(({ isInterrupted }) => !isInterrupted);
@@ -51,7 +57,9 @@ export class JobChecker {
     this.running.push(started);
     // Manual runs do not change the schedule.
     if (run.isManual) return;
-    if (this.last !== undefined && !this.isLost) this.compare(this.last, started);
+    const isEarlier = run.scheduledAt < (this.last?.run.scheduledAt ?? 0);
+    if (this.isSetBack && (run.attempt === 1 || isEarlier)) this.isSetBack = false;
+    else if (this.last !== undefined && !this.isLost) this.compare(this.last, started);
     this.last = started;
   }
 

@@ -60,6 +60,7 @@ export class JobFleet {
       },
       ended: (run, result) => checker.ended(run, result),
       foundDown: (incarnation) => checker.foundDown(incarnation),
+      setBack: () => checker.setBack(),
       violation: (rule, what) => world.violate(rule, what),
     });
     this.nodes.set(node, job);

@@ -22,6 +22,9 @@ const LONG_RUNS = 0.1;
 const LONG_MS = 3_000;
 const SHORT_MS = 400;
 
+/** A request for a manual run sets back a record that is so far ahead of the clock, in milliseconds. */
+const SET_BACK_MS = 10_000;
+
 export interface JobAround {
   readonly createJob: typeof createJob;
   readonly plan: JobPlan;
@@ -31,6 +34,8 @@ export interface JobAround {
   ended(run: StoredRun, result: RunResult): void;
   /** A leader has found that the node with this incarnation is down, so its run may be repeated. */
   foundDown(incarnation: string): void;
+  /** After a request for a manual run, a record that is far ahead of the clock starts again at the present (C2). */
+  setBack(): void;
   violation(rule: string, what: string): void;
 }
 
@@ -112,9 +117,16 @@ export class JobNode {
   private carryOut(effect: JobEffect): void {
     if (effect.type === 'write') {
       this.missed = effect.record?.missed ?? 0;
+      if (effect.record && this.isSetBackTo(effect.record.upTo)) this.around.setBack();
       const operation = jobRecords.writeOf(jobRecords.keyOf(JOB), effect.record, effect.revision);
       this.node.call(operation, (outcome) => this.answered(outcome));
     } else if (effect.type === 'run') this.run(effect.run);
+  }
+
+  private isSetBackTo(upTo: number): boolean {
+    const before = this.known?.record;
+    if (before === undefined || before.askedAt === null) return false;
+    return upTo < before.upTo && before.upTo > this.now + SET_BACK_MS;
   }
 
   private answered(outcome: RegisterOutcome): void {
