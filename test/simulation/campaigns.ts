@@ -64,6 +64,11 @@ export const FAULT_CAMPAIGNS: readonly Campaign[] = [
     seeds: 30,
   },
   {
+    title: 'K9, X1: a leader holds the changes of bursts of lock calls back, and fails meanwhile',
+    options: '--registers --nodes 3 --minutes 1 --scenarios lockBursts',
+    seeds: 12,
+  },
+  {
     title: 'B1 to B3, B9: messages keep their order and follow writes, and requests run at most once',
     options: '--bus --minutes 2',
     seeds: 30,

@@ -141,4 +141,28 @@ export const REGISTER_MUTANTS: readonly Mutant[] = [
     replace: '1',
     scenarios: ['handover', 'crashLeader'],
   },
+  {
+    fault: 'later changes overtake those that the leader holds back',
+    breaks: ['K9'],
+    file: 'registers/context.js',
+    find: 'this.held.releaseFor(to);',
+    replace: '',
+    scenarios: ['lockBursts'],
+    options: ['--nodes', '3'],
+  },
+  {
+    fault: 'an answer overtakes the changes that the leader holds back',
+    breaks: ['K9'],
+    file: 'registers/context.js',
+    find: 'this.held.releaseFor([to]);',
+    replace: '',
+    // The first answer to a node is sent like any other message.
+    also: {
+      file: 'registers/context.js',
+      find: 'this.held.releaseFor(to);',
+      replace: "if (message.type !== 'answer') this.held.releaseFor(to);",
+    },
+    scenarios: ['lockBursts'],
+    options: ['--nodes', '3'],
+  },
 ];

@@ -45,8 +45,19 @@ export class LockClients {
 
   /** `longMs`: takes another lock, and holds it for this time. */
   act(node: Client, longMs?: number): void {
+    this.take(node, longMs ? 'lock:long' : `lock:${Math.floor(this.random() * LOCKS)}`, longMs);
+  }
+
+  /** Takes and releases one lock again and again, until this time of the scheduler. */
+  actInBurst(node: Client, until: number): void {
+    this.take(node, 'lock:burst', undefined, () => {
+      if (this.world.scheduler.now < until && node.isResponsive) this.actInBurst(node, until);
+    });
+  }
+
+  /** With `next`, the lock is released within a millisecond, and `next` is called after that. */
+  private take(node: Client, key: string, longMs?: number, next?: () => void): void {
     const { random, world } = this;
-    const key = longMs ? 'lock:long' : `lock:${Math.floor(random() * LOCKS)}`;
     const ttlMs = longMs ?? 300 + random() * 4_000;
     const waitMs = random() < 0.3 ? 0 : random() * 4_000;
     const value = this.implementation.valueOf(`${node.name} ${++this.count}`);
@@ -63,11 +74,12 @@ export class LockClients {
     const known = this.tokens.get(key) ?? 0;
     let calls = 0;
     const release = (): void =>
-      driver.feed({ type: 'release', keepMs: random() < 0.1 ? random() * ttlMs : 0 });
+      driver.feed({ type: 'release', keepMs: !next && random() < 0.1 ? random() * ttlMs : 0 });
     const carryOut = (effect: HolderEffect): void => {
       if (node.ended || effect.type === 'ended') {
         this.held.delete(held);
         driver.end();
+        if (next) thread.after(0, next);
       } else if (effect.type === 'call') {
         const call = ++calls;
         node.call(effect.operation, (outcome) => {
@@ -77,6 +89,7 @@ export class LockClients {
         held.founding = this.foundings;
         thread.after(SHORT_MS, () => (held.isShort = false));
         this.acquired(held, effect.token, known);
+        if (next) return void thread.after(random(), release);
         if (random() < 0.1) driver.feed({ type: 'limit', forMs: random() * ttlMs });
         thread.after(longMs ?? random() * (random() < 0.2 ? 2 * ttlMs : SHORT_MS), release);
       }

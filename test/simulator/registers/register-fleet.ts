@@ -140,6 +140,11 @@ export class RegisterFleet implements Checker {
     this.next();
   }
 
+  takeLocksInBurst(process: Process, forMs: number): void {
+    const node = this.nodes.get(process);
+    if (node?.isResponsive) this.locks.actInBurst(node, this.world.scheduler.now + forMs);
+  }
+
   /** No replica has the last acknowledged state, or a majority has forgotten theirs. Registers survive the loss of a minority (K3). */
   private hasLostMajority(): boolean {
     const { settings } = this.world;

@@ -25,6 +25,7 @@ import type { Network } from '../network.js';
 import type { Process } from '../process.js';
 import type { Scheduler } from '../scheduler.js';
 import { VirtualTransport } from '../virtual-transport.js';
+import { watchMessageOrder } from './message-order.js';
 
 /** Delay between the protocol's thread and the main thread, in milliseconds. */
 const HOP_MS = 0.05;
@@ -87,6 +88,7 @@ export class RegisterNode {
         return leads;
       },
     });
+    watchMessageOrder(this.machine, (what) => around.violation('K9', what));
     this.registers = new RegisterDriver(
       this.machine,
       this.links,

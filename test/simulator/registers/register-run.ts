@@ -5,6 +5,7 @@ import { forgetfulLeader } from './forgetful-leader.js';
 import { forgottenToken } from './forgotten-token.js';
 import { halfRecovers } from './half-recovers.js';
 import { lateAnswers } from './late-answers.js';
+import { lockBursts } from './lock-bursts.js';
 import { RegisterFleet } from './register-fleet.js';
 import type { RegisterImplementation } from './register-implementation.js';
 
@@ -12,7 +13,7 @@ export function installRegisters(world: World, implementation: RegisterImplement
   const fleet = new RegisterFleet(world, implementation);
   world.checkers.all.push(fleet);
   return {
-    scenarios: [forgetfulLeader, forgottenToken, lateAnswers, halfRecovers],
+    scenarios: [forgetfulLeader, forgottenToken, lateAnswers, halfRecovers, lockBursts(fleet)],
     applies: () => true,
     longestMs: 0,
     get isReached() {

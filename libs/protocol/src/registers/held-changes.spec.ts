@@ -65,7 +65,7 @@ describe('a burst of lock calls from one follower', () => {
     expect(['ab', 'ac', 'ad', 'ae'].map((way) => count(`changes ${way}`))).toEqual([10, 10, 10, 10]);
   });
 
-  it('B9: delays no entry, and none passes the locks before it', () => {
+  it('B9, K9: delays no entry, and none passes the locks before it', () => {
     startBurst();
     finish(caller, caller.write('store:a', 'b'));
     expect(third.machine.registers).toEqual(leader.machine.registers);

@@ -1,6 +1,6 @@
 /**
  * In a burst of lock calls from one follower, that follower and the leader are a quorum. The other followers then get the changes of
- * several calls in one message. No later message overtakes it, so to them this is only a slow link.
+ * several calls in one message. No later message overtakes it (K9), so to them this is only a slow link.
  */
 import type { Incarnation } from '../node.js';
 import type { RegisterEffect } from './machine.js';
