@@ -5,18 +5,23 @@
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
 import { codeOf } from '../../ports/unknown-value.js';
-import type { MessageBus } from './message-bus.js';
 import { LEAVING_TOPIC } from './own-topics.js';
 import type { Ask, PendingRequests } from './pending-requests.js';
 
 const ANSWER_MS = 1_000;
+
+/** The parts of `MessageBus` that this class uses. */
+interface AskingBus {
+  request(ask: Ask, body: undefined, route: { readonly by: 'name' }): Promise<unknown>;
+  isLeaving(node: NodeInfo): boolean;
+}
 
 export class FormerLeaders {
   private readonly asked = new Set<Incarnation>();
   private isDue = false;
 
   constructor(
-    private readonly bus: Pick<MessageBus, 'request' | 'isLeaving'>,
+    private readonly bus: AskingBus,
     private readonly requests: PendingRequests,
     private readonly runtime: Runtime,
     private readonly readDelayMs: () => number,
