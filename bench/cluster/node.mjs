@@ -13,7 +13,7 @@ Module({ imports: isBare ? [] : [ClusterModule.forRoot()] })(BenchModule);
 
 const app = await NestFactory.createApplicationContext(BenchModule, { logger: ['error'] });
 app.enableShutdownHooks(['SIGTERM', 'SIGINT']);
-process.on('SIGUSR2', () => process.exit(1));
+process.on('SIGHUP', () => process.exit(1));
 console.log('started', Math.round(process.memoryUsage().rss / 1e6));
 if (isBare) setInterval(() => undefined, 1e9);
 else {

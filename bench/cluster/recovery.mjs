@@ -27,7 +27,7 @@ const FAULTS = [
   { what: 'leader that shuts down', subject: 'leader', signal: 'SIGTERM' },
 ];
 /** @type {Fault} The signal makes a node of ours end by itself, as after an uncaught exception. */
-const CRASH = { what: 'crashed leader', subject: 'leader', signal: 'SIGUSR2' };
+const CRASH = { what: 'crashed leader', subject: 'leader', signal: 'SIGHUP' };
 const ENGINES = { 'PostgreSQL engine': 'postgres', 'Redis engine': 'redis' };
 const IDLE_BASELINE = 'memberlist';
 const WAIT_MS = 60_000;
