@@ -4,6 +4,7 @@
 
 const POSTGRES = 'PostgreSQL engine';
 const KILLED = 'killed leader';
+const CRASHED = 'crashed leader';
 const WRITE = 'write of 100 bytes';
 const POSTGRES_WRITE = 'write to the PostgreSQL engine';
 const ORDER = 'an order with a schedule';
@@ -14,7 +15,7 @@ const timeIn = (cell) => cell.replace(/, [\d,]+\/s$/, '');
 /** @type {Record<string, (cell: ReadCell) => string>} */
 const HEADLINES = {
   recovery: (cell) =>
-    `After a \`kill -9\` of the leader, the next one leads in **${cell('mesh', KILLED)}** in a mesh, and in **${cell(POSTGRES, KILLED)}** on PostgreSQL (etcd's own election: ${cell('etcd', KILLED)}).`,
+    `After a \`kill -9\` of the leader, the next one leads in **${cell('mesh', KILLED)}** in a mesh, and in **${cell(POSTGRES, KILLED)}** on PostgreSQL (etcd's own election: ${cell('etcd', KILLED)}). After an uncaught exception, it leads in **${cell('mesh', CRASHED)}** and **${cell(POSTGRES, CRASHED)}**.`,
   calls: (cell) =>
     `Under load, a write to the store of three nodes takes **${timeIn(cell(WRITE, 'nest-cluster'))}** of processor time in a mesh (${timeIn(cell(WRITE, 'compared with'))}), and **${timeIn(cell(POSTGRES_WRITE, 'nest-cluster'))}** on PostgreSQL (${timeIn(cell(POSTGRES_WRITE, 'compared with'))}). Reads are local.`,
   orders: (cell) =>
