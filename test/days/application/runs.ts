@@ -83,9 +83,10 @@ export class Runs {
     const trouble = leftMs > 0 && random() < 0.7 ? this.trouble?.how : undefined;
     if (trouble === 'hang') return sleep(leftMs);
     const [, batchMs] = /^batch-(\d+)/.exec(name) ?? [];
-    // Behind a limit, a batch of long runs would make the evening long.
+    // Behind a limit, a batch of long runs would make the evening long. One that always times out would be retried for hours.
+    const canEnd = Number(batchMs) < (story.options.timeoutMs ?? Infinity);
     const { guards, concurrency, perKey = concurrency } = story.setup;
-    const isBrief = this.isHurried && (guards.length > 0 || perKey < 10 || !batchMs);
+    const isBrief = this.isHurried && (guards.length > 0 || perKey < 10 || !canEnd);
     const usualMs = isBrief ? 0 : Number(batchMs ?? story.setup.runMs * random() ** 2);
     const ms = trouble === 'linger' ? leftMs : usualMs;
     if (ms > 0) await sleepUnlessAborted(this.world, ms, signal);

@@ -174,7 +174,7 @@ function isBusy(journal: Journal, { job, dueAt }: Tick, until: number): boolean 
   );
 }
 
-function countAttempts({ story }: Journal, { type, job }: Report): number {
+export function countAttempts({ story }: Journal, { type, job }: Pick<Report, 'type' | 'job'>): number {
   const { attempts, backoffMs, guarantee } = story.options;
   const isSchedule = job === 'timer' || job === 'poll' || job === 'digest';
   const isRepeated = type === 'interrupted' || isSchedule || backoffMs !== undefined;

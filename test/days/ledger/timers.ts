@@ -2,8 +2,12 @@
 import { isSteady, measureSkew, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
-import { CANCEL_MS } from './runs.js';
+import { countAttempts } from './outcomes.js';
+import { CANCEL_MS, groupRuns } from './runs.js';
 import { groupTicks, idOf, isClosed } from './ticks.js';
+
+/** The event of a failure waits at most so long for the write of the result. */
+const EVENT_MS = 1_000;
 
 export function* findLostTimers(journal: Journal): Findings {
   const ticks = groupTicks(journal);
@@ -17,8 +21,20 @@ export function* findLostTimers(journal: Journal): Findings {
       const id = idOf({ job: 'timer', key, dueAt });
       return verb === 'cancel' || isClosed(ticks.get(id)) || missed.has(id);
     });
-    if (!isMet) yield { fault: 'a timer is lost', evidence: last };
+    if (!isMet && !isKeptAsFailed(journal, key)) yield { fault: 'a timer is lost', evidence: last };
   }
+}
+
+/** The last attempt has thrown, its node has died before the event, and the operator has found the timer among the failed ones. */
+function isKeptAsFailed(journal: Journal, key: string): boolean {
+  const run = groupRuns(journal).get(`timer/${key}`)?.at(-1);
+  if (run?.result !== 'threw' || run.attempt < countAttempts(journal, { type: 'failed', job: 'timer' }))
+    return false;
+  const [exit] = journal.list('exited', run.pid);
+  if (exit === undefined || exit.how === 'stop' || exit.at > run.endedAt + EVENT_MS) return false;
+  return journal
+    .list('listed')
+    .some(({ what, items, at }) => what === 'failed' && items.includes(key) && at > exit.at);
 }
 
 export function* findWrongTimers(journal: Journal): Findings {
