@@ -4,6 +4,7 @@ import {
   ClusterCrons,
   ClusterLocks,
   ClusterRateLimiter,
+  LeaderOnly,
   OnClusterSchedule,
   WithLock,
   WithRateLimit,
@@ -224,6 +225,27 @@ it('a run has succeeded even if the release of its lock outlasts its timeout', a
     stage.cluster.engine.fault = () => ({ delayMs: 400 });
     await stage.cluster.advance(10_000);
     expect([stage.ticks.length, await schedules()]).toEqual([1, []]);
+  } finally {
+    await stage.cluster.close();
+  }
+});
+
+it.each([
+  ['once if it returns before', 900, 1],
+  ['again if it returns on', 20_000, 2],
+])('a method with a lock runs %s the abort of an outage (C20)', async (_, ms, runs) => {
+  stage = new BacklogStage('the index');
+  await stage.startWith(OnClusterSchedule('mail'), LeaderOnly(), WithLock('api'));
+  try {
+    stage.work = stage.lasting(ms);
+    await stage.add(1);
+    await stage.until(() => stage.ticks.length === 1);
+    stage.cluster.engine.fault = () => ({ loses: 'request' });
+    await stage.cluster.advance(8_000);
+    expect(stage.ticks[0]!.signal.aborted).toBe(true);
+    stage.cluster.engine.fault = undefined;
+    await stage.cluster.advance(60_000);
+    expect([stage.ticks.length, await schedules()]).toEqual([runs, []]);
   } finally {
     await stage.cluster.close();
   }

@@ -59,6 +59,8 @@ export class JobRun {
   private lockLoss: (RunOutcome & { readonly isLate: boolean }) | undefined;
   private lockReviews: (() => void)[] | undefined;
   private hasSeenAbort = false;
+  /** The method has ended without an early stop, and only its decorators still wait. */
+  private hasFinished = false;
   private reason: AbortReason | undefined;
   private settle: ((outcome: RunOutcome) => void) | undefined;
   private isAbandoned = false;
@@ -145,6 +147,8 @@ export class JobRun {
       abortIfLost();
       this.lockReviews?.forEach((reviewLock) => reviewLock());
       this.hasSeenAbort = (this.aborted ?? this.lockLoss) !== undefined;
+      // A decorator of the application may have work of its own after the method.
+      if (this.hasSeenAbort) this.hasFinished = false;
     };
     const call = async (): Promise<RunOutcome> => {
       try {
@@ -180,6 +184,7 @@ export class JobRun {
     let isOpen = false;
     const since = this.runtime.mono();
     this.isAtGate = true;
+    this.hasFinished = false;
     this.refusal = undefined;
     if (waitMs === undefined) this.waitingSince = this.runtime.mono();
     const longMs = this.gated?.beginWait(gate);
@@ -200,8 +205,11 @@ export class JobRun {
       this.isAtGate = false;
       this.endWait();
     };
-    // The release of a lock waits out an outage, and must not make a timeout of a success.
-    const close = (): void => void (this.waitingSince ??= this.runtime.mono());
+    // The release of a lock waits out an outage, and must not make a timeout or an early stop of a success.
+    const close = (): void => {
+      this.waitingSince ??= this.runtime.mono();
+      this.hasFinished = this.findEarlyStop() === undefined;
+    };
     const hold: GateControl['hold'] = (review) => {
       (this.lockReviews ??= []).push(review);
       return (error, cause) => {
@@ -230,7 +238,7 @@ export class JobRun {
    */
   private findEarlyStop(): RunOutcome | undefined {
     const { reason } = this;
-    if (reason === 'cancelled' || reason === 'renewalRefused') return undefined;
+    if (reason === 'cancelled' || reason === 'renewalRefused' || this.hasFinished) return undefined;
     const mayHaveStopped = this.hasGivenSignal && (this.hasSeenAbort || reason === 'stopped');
     return mayHaveStopped || this.hasLeaderSignal ? (this.aborted ?? this.lockLoss) : undefined;
   }
