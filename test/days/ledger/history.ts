@@ -3,6 +3,7 @@ import type { KeptRun, Note, Tick } from '../story/notes.js';
 import { RECOVERY_MS } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
+import { listAttempts } from './outcomes.js';
 
 /** A run reaches the history within a second of its end. The rest is for a busy machine. */
 const STORED_MS = 4_000;
@@ -49,7 +50,7 @@ function* findMissingRuns(journal: Journal, review: Note<'reviewed'>): Findings 
   for (const run of journal.list('began')) {
     const end = ends.get(run.run);
     if ((end?.at ?? journal.findExit(run.pid)) > review.since - STORED_MS) continue;
-    if (end?.postponedMs) continue;
+    if (end?.postponedMs || sharesRow(journal, run)) continue;
     // A node that ends may not get to record its result.
     const isClear = end && !aborted.has(run.run) && journal.findStop(run.pid) === Infinity;
     const results = [
@@ -96,6 +97,14 @@ function* findInventedRuns(journal: Journal, review: Note<'reviewed'>): Findings
     if ((runs?.length ?? 0) < rows.length)
       yield { fault: 'the history has a run that did not happen', evidence: row };
   }
+}
+
+/** Rows are told apart by their start. Only virtual time lets one attempt of a tick begin twice in the same millisecond of a node's clock. */
+function sharesRow(journal: Journal, run: Note<'began'>): boolean {
+  return listAttempts(journal, run).some(
+    (other) =>
+      other.run !== run.run && other.pid === run.pid && other.attempt === run.attempt && other.at === run.at,
+  );
 }
 
 function isAttempt(journal: Journal, row: KeptRun, run: Note<'began'>): boolean {
