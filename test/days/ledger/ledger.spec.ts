@@ -205,6 +205,23 @@ it.each([
   },
 );
 
+it.each([
+  [false, false, 11],
+  [true, true, 11],
+  [true, false, 13],
+])(
+  'judges a repetition without an event as wrong: %s, if the first run has succeeded: %s, and its node is killed at %d s',
+  (isWrong, isDone, second) => {
+    const faults = judge([
+      [10, began],
+      [11, { ...ended, isDone }],
+      [second, { type: 'exited', how: 'kill' }],
+      [20, { ...began, run: 'b', attempt: 2 }, 2],
+    ]);
+    expect(faults.includes('a tick of report runs twice')).toBe(isWrong);
+  },
+);
+
 it('takes an interrupted run as the one that stands in for a missed tick', () => {
   const lost: Line = [23, { ...interrupted, dueAt: 20_000 }];
   expect(judge([cut, [22, { ...missed, isReplaced: false }], lost])).toEqual([]);

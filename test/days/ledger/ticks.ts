@@ -11,6 +11,8 @@ type TickNote = Note<'began' | 'ended' | 'failed' | 'interrupted'>;
 const MISSED_MAX = 100;
 /** The cluster notices within this time that the last node with a job is gone. */
 const SWITCH_MS = 20_000;
+/** The event of a failure waits at most so long for the write of the result. */
+const EVENT_MS = 1_000;
 
 export const idOf = ({ job, key, dueAt }: Tick): string => `${job}/${key}@${dueAt}`;
 
@@ -26,6 +28,11 @@ export function isClosed(notes: readonly TickNote[] = []): boolean {
   return notes.some((note) =>
     note.type === 'ended' ? note.isDone : note.type !== 'began' && !note.isRepeated,
   );
+}
+
+/** A node that dies just after a run may have stored its failure, and yet have sent no event. */
+export function diesBeforeEvent(journal: Journal, pid: number, endedAt: number): boolean {
+  return journal.list('exited', pid).some(({ how, at }) => how !== 'stop' && at <= endedAt + EVENT_MS);
 }
 
 export function* findLostTicks(journal: Journal): Findings {
@@ -100,8 +107,17 @@ export function* listRepetitions(journal: Journal): Iterable<[Note<'began'>, Not
     const runs = notes.filter((note) => note.type === 'began');
     const [first, last] = [runs[0], runs.at(-1)];
     if (first === undefined || last === undefined || first === last) continue;
+    const isUnreported = ({ isDone, pid, at }: Note<'ended'>): boolean =>
+      !isDone &&
+      diesBeforeEvent(journal, pid, at) &&
+      !notes.some(
+        (note) =>
+          note.at >= at && (note.type === 'interrupted' || (note.type === 'failed' && note.pid === pid)),
+      );
     const announced = notes.filter((note) =>
-      note.type === 'ended' ? note.postponedMs : 'isRepeated' in note && note.isRepeated,
+      note.type === 'ended'
+        ? (note.postponedMs ?? isUnreported(note))
+        : 'isRepeated' in note && note.isRepeated,
     ).length;
     const repeats = journal.story.options.guarantee === 'atMostOnce' ? 0 : announced;
     // Two calls may give a timer the same time, and the second may arrive after its run has begun. The data names the call.

@@ -4,10 +4,7 @@ import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
 import { countAttempts } from './outcomes.js';
 import { CANCEL_MS, groupRuns } from './runs.js';
-import { groupTicks, idOf, isClosed } from './ticks.js';
-
-/** The event of a failure waits at most so long for the write of the result. */
-const EVENT_MS = 1_000;
+import { diesBeforeEvent, groupTicks, idOf, isClosed } from './ticks.js';
 
 export function* findLostTimers(journal: Journal): Findings {
   const ticks = groupTicks(journal);
@@ -30,11 +27,10 @@ function isKeptAsFailed(journal: Journal, key: string): boolean {
   const run = groupRuns(journal).get(`timer/${key}`)?.at(-1);
   if (run?.result !== 'threw' || run.attempt < countAttempts(journal, { type: 'failed', job: 'timer' }))
     return false;
-  const [exit] = journal.list('exited', run.pid);
-  if (exit === undefined || exit.how === 'stop' || exit.at > run.endedAt + EVENT_MS) return false;
-  return journal
+  const isListed = journal
     .list('listed')
-    .some(({ what, items, at }) => what === 'failed' && items.includes(key) && at > exit.at);
+    .some(({ what, items, at }) => what === 'failed' && items.includes(key) && at > run.endedAt);
+  return isListed && diesBeforeEvent(journal, run.pid, run.endedAt);
 }
 
 export function* findWrongTimers(journal: Journal): Findings {
