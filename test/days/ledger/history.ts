@@ -50,7 +50,7 @@ function* findMissingRuns(journal: Journal, review: Note<'reviewed'>): Findings 
   for (const run of journal.list('began')) {
     const end = ends.get(run.run);
     if ((end?.at ?? journal.findExit(run.pid)) > review.since - STORED_MS) continue;
-    if (end?.postponedMs || sharesRow(journal, run)) continue;
+    if (end?.postponedMs) continue;
     // A node that ends may not get to record its result.
     const isClear = end && !aborted.has(run.run) && journal.findStop(run.pid) === Infinity;
     const results = [
@@ -60,7 +60,9 @@ function* findMissingRuns(journal: Journal, review: Note<'reviewed'>): Findings 
     ];
     const found = kept
       .get(keyOf(run))
-      ?.some((row) => isAttempt(journal, row, run) && results.includes(row.result));
+      ?.some(
+        (row) => isAttempt(journal, row, run) && (results.includes(row.result) || sharesRow(journal, run)),
+      );
     if (!found && results.every((result) => run.dueAt >= findKeptSince(journal, review, run, result)))
       yield { fault: 'the history lacks a run', evidence: run };
   }

@@ -25,14 +25,15 @@ export function* findCauselessFailures(journal: Journal): Findings {
     const runs = listAttempts(journal, report).filter(
       ({ pid, attempt, at }) => pid === report.pid && attempt === report.attempt && at <= report.at,
     );
+    // If the engine has lost the claim, an attempt with the same number may begin before the event.
+    const candidates = journal.isForgotten(report.dueAt, report.at) ? runs : runs.slice(-1);
     const hasFailed = (run: Run): boolean =>
       report.code === 'CLUSTER_CALL_TIMEOUT'
         ? run.endedAt - run.at + measureSlack(journal) >= timeoutMs
         : run.result === 'threw' && run.postponedMs === undefined;
     if (runs.length === 0)
       yield { fault: 'an attempt fails although its method was not called', evidence: report };
-    // If the engine has lost the claim, an attempt with the same number may begin before the event.
-    else if (!runs.some(hasFailed)) yield { fault: 'a healthy run counts as failed', evidence: report };
+    else if (!candidates.some(hasFailed)) yield { fault: 'a healthy run counts as failed', evidence: report };
   }
   for (const report of journal.list('interrupted'))
     if (isCalm(journal, report.dueAt, report.at) && !isChanged(journal, report))
