@@ -326,7 +326,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'yield listed.has(key)',
     to: '$& || PLANTED',
     fault: 'has a deleted entry',
-    seed: 38,
+    seed: 443,
   },
   'a subscriber gets no deletes': {
     file: `${NEST}/store/change-reporter.ts`,
