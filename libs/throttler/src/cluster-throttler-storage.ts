@@ -13,7 +13,7 @@ import {
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
 import { ALL_NODES, CountingNodes, keyOf, type Names } from './counting-nodes.js';
-import { ExactCounts } from './exact-counts.js';
+import { ExactCounts, LateCountError } from './exact-counts.js';
 import { HeldCounts } from './held-counts.js';
 import { LocalCounts } from './local-counts.js';
 
@@ -43,6 +43,8 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   private readonly unwritten = new LocalCounts();
   /** Requests that came while the store could not be read. They add to the counts in the store. */
   private readonly alone = new LocalCounts();
+  /** Numbers of allowed requests whose write to the leader is still under way, by client. The store limits such writes. */
+  private readonly late = new Map<string, number>();
   private readonly held: HeldCounts;
   private readonly nodes: CountingNodes;
   private readonly exactCounts: ExactCounts | undefined;
@@ -89,13 +91,41 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
       } catch (error) {
         this.failed(error);
         this.warnOfInexactLimits(error);
+        if (error instanceof LateCountError) return this.countInexactly(id, limits, error.written);
       }
+    return this.countInexactly(id, limits);
+  }
+
+  private async countInexactly(id: string, limits: Limits, written?: Promise<unknown>): Promise<Answer> {
     try {
-      return await this.count(id, limits);
+      return written ? this.answerBeforeWrite(id, limits, written) : await this.count(id, limits);
     } catch (error) {
       this.failed(error);
       return this.countAlone(id, limits);
     }
+  }
+
+  /** The request is counted on this node only if its write fails, because it would otherwise count twice. */
+  private answerBeforeWrite(id: string, limits: Limits, written: Promise<unknown>): Answer {
+    const runtime = runtimeOf(this.store);
+    const names = this.nodes.read(runtime.mono());
+    const others = [...this.readOthers(id, names), ...this.readLate(id)];
+    const { answer } = decide(this.readOwn(id, names), others, limits, runtime.wall());
+    if (answer.isBlocked) return answer;
+    const addLate = (requests: number): void => {
+      const sum = (this.late.get(id) ?? 0) + requests;
+      if (sum > 0) this.late.set(id, sum);
+      else this.late.delete(id);
+    };
+    addLate(1);
+    void written.then(
+      () => addLate(-1),
+      () => {
+        addLate(-1);
+        return this.countInexactly(id, limits);
+      },
+    );
+    return answer;
   }
 
   private async countExactly(counts: ExactCounts, id: string, limits: Limits): Promise<Answer> {
@@ -115,7 +145,8 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     const names = await (this.batch ??= this.nextBatch());
     const key = keyOf(id, names.self);
     const now = runtimeOf(this.store).wall();
-    const { answer, next } = decide(this.readOwn(id, names), this.readOthers(id, names), limits, now);
+    const others = [...this.readOthers(id, names), ...this.readLate(id)];
+    const { answer, next } = decide(this.readOwn(id, names), others, limits, now);
     const ttl = next === undefined ? 0 : lifetimeOf(next, limits.ttl, now);
     if (next === undefined || ttl <= 0) return answer;
     this.unwritten.set(id, next, limits.ttl, now);
@@ -154,10 +185,18 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     );
   }
 
+  /** A later write to the leader follows the late ones, so only a decision of this node has to add them. */
+  private readLate(id: string): Count[] {
+    const requests = this.late.get(id);
+    if (requests === undefined) return [];
+    return [{ hits: [[runtimeOf(this.store).wall(), requests]], windowEnd: 0, blockedUntil: 0 }];
+  }
+
   private countAlone(id: string, limits: Limits): Answer {
     const now = runtimeOf(this.store).wall();
     const known = this.unwritten.get(id, now);
-    const { answer, next } = decide(this.alone.get(id, now), known === undefined ? [] : [known], limits, now);
+    const others = [...(known ? [known] : []), ...this.readLate(id)];
+    const { answer, next } = decide(this.alone.get(id, now), others, limits, now);
     if (next !== undefined) this.alone.set(id, next, limits.ttl, now);
     return answer;
   }

@@ -5,6 +5,14 @@ import { countIn, decide, type Answer, type Count, type Limits } from './count.j
 
 /** Maximum time that a request waits for the leader, in milliseconds. */
 const WAIT_MS = 1_000;
+const SILENT = `the leader has not answered within ${WAIT_MS} ms`;
+
+/** The leader has not answered in time, but it may still count the request. */
+export class LateCountError extends ClusterError {
+  constructor(readonly written: Promise<unknown>) {
+    super('CLUSTER_CALL_TIMEOUT', SILENT);
+  }
+}
 
 export class ExactCounts {
   /** Requests that the leader has not answered, also those that no longer wait. */
@@ -21,16 +29,17 @@ export class ExactCounts {
     // No count lasts longer.
     const ttl = Math.max(limits.ttl, limits.blockDuration);
     if (known.next === undefined || ttl <= 0) return known.answer;
-    if (this.isSilent && this.waiting > 0) throw silent();
+    if (this.isSilent && this.waiting > 0) throw new ClusterError('CLUSTER_CALL_TIMEOUT', SILENT);
+    const written = this.write(key, limits, ttl, more);
     let timer: Cancel | undefined;
     const late = new Promise<never>((_, reject) => {
       timer = runtimeOf(this.store).after(WAIT_MS, () => {
         this.isSilent = true;
-        reject(silent());
+        reject(new LateCountError(written));
       });
     });
     try {
-      return await Promise.race([late, this.write(key, limits, ttl, more)]);
+      return await Promise.race([late, written]);
     } finally {
       timer?.();
     }
@@ -57,8 +66,4 @@ export class ExactCounts {
       this.waiting--;
     }
   }
-}
-
-function silent(): ClusterError {
-  return new ClusterError('CLUSTER_CALL_TIMEOUT', `the leader has not answered within ${WAIT_MS} ms`);
 }

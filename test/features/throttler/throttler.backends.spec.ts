@@ -217,6 +217,35 @@ describe('ClusterThrottlerStorage', () => {
   );
 });
 
+itOnMesh('counts a request once whose write outlasts its wait for the next leader', async () => {
+  const cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    module: (node) => ({ imports: [node] }),
+  });
+  try {
+    await cluster.eventually('a node leads', () => cluster.nodes.some(({ isLeader }) => isLeader));
+    const [leader, other] = [true, false].map((leads) =>
+      cluster.nodes.find((node) => node.isLeader === leads),
+    );
+    const storage = new ClusterThrottlerStorage(other!.store, other!.cluster);
+    const ask = () => storage.increment('ada', MINUTE, LIMIT, MINUTE, 'default');
+    await cluster.finish(ask());
+    cluster.split(
+      [leader!.name],
+      cluster.nodes.filter((node) => node !== leader).map(({ name }) => name),
+    );
+    const since = cluster.now;
+    const late = await cluster.finish(Promise.all([ask(), ask(), ask()]));
+    expect(cluster.now - since).toBe(1_000);
+    expect(late.map(({ totalHits }) => totalHits)).toEqual([2, 3, 4]);
+    expect(await cluster.finish(ask())).toMatchObject({ totalHits: 5 });
+    await cluster.advance(20_000);
+    expect(await cluster.finish(ask())).toMatchObject({ totalHits: 6 });
+  } finally {
+    await cluster.close();
+  }
+});
+
 itOnMesh('keeps the limit by default in a mesh whose leadership is best-effort', async () => {
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
