@@ -186,26 +186,6 @@ it.each([
 );
 
 it.each([
-  [false, 25, 11, 'k'],
-  [true, 24, 11, 'k'],
-  [true, 25, 13, 'k'],
-  [true, 25, 11, 'other'],
-])(
-  'judges a timer without an event as lost: %s, if attempt %d throws, its node is killed at %d s, and %s is listed as failed',
-  (isLost, attempt, second, listed) => {
-    const timer = { job: 'timer', key: 'k' } as const;
-    const faults = judge([
-      ...answer(1, 'schedule'),
-      [10, { ...began, ...timer, attempt }],
-      [11, { ...ended, ...timer, isDone: false }],
-      [second, { type: 'exited', how: 'kill' }],
-      [20, { type: 'listed', what: 'failed', items: [listed] }, 2],
-    ]);
-    expect(faults.includes('a timer is lost')).toBe(isLost);
-  },
-);
-
-it.each([
   [false, false, 11],
   [true, true, 11],
   [true, false, 13],

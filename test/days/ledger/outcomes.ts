@@ -22,15 +22,19 @@ export function* findCauselessFailures(journal: Journal): Findings {
   const { timeoutMs = Infinity } = journal.story.options;
   for (const report of journal.list('failed')) {
     if (journal.isFormer(report.pid)) continue;
-    const runs = listAttempts(journal, report).filter(
-      ({ pid, attempt, at }) => pid === report.pid && attempt === report.attempt && at <= report.at,
+    const attempts = listAttempts(journal, report).filter(
+      ({ attempt, at }) => attempt === report.attempt && at <= report.at,
     );
+    const own = attempts.filter(({ pid }) => pid === report.pid);
+    // Another node tells of a final failure whose node was lost, and it knows only the message of the error.
+    const isRelayed = own.length === 0 && !report.isRepeated && !isCalm(journal, report.dueAt, report.at);
+    const runs = isRelayed ? attempts : own;
     // If the engine has lost the claim, an attempt with the same number may begin before the event.
     const candidates = journal.isForgotten(report.dueAt, report.at) ? runs : runs.slice(-1);
+    const isTimeout = report.code === 'CLUSTER_CALL_TIMEOUT';
     const hasFailed = (run: Run): boolean =>
-      report.code === 'CLUSTER_CALL_TIMEOUT'
-        ? run.endedAt - run.at + measureSlack(journal) >= timeoutMs
-        : run.result === 'threw' && run.postponedMs === undefined;
+      ((isTimeout || isRelayed) && run.endedAt - run.at + measureSlack(journal) >= timeoutMs) ||
+      (!isTimeout && run.result === 'threw' && run.postponedMs === undefined);
     if (runs.length === 0)
       yield { fault: 'an attempt fails although its method was not called', evidence: report };
     else if (!candidates.some(hasFailed)) yield { fault: 'a healthy run counts as failed', evidence: report };
@@ -172,7 +176,7 @@ function isBusy(journal: Journal, { job, dueAt }: Tick, until: number): boolean 
   );
 }
 
-export function countAttempts({ story }: Journal, { type, job }: Pick<Report, 'type' | 'job'>): number {
+function countAttempts({ story }: Journal, { type, job }: Report): number {
   const { attempts, backoffMs, guarantee } = story.options;
   const isSchedule = job === 'timer' || job === 'poll' || job === 'digest';
   const isRepeated = type === 'interrupted' || isSchedule || backoffMs !== undefined;

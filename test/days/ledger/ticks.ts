@@ -30,8 +30,8 @@ export function isClosed(notes: readonly TickNote[] = []): boolean {
   );
 }
 
-/** A node that dies just after a run may have stored its failure, and yet have sent no event. */
-export function diesBeforeEvent(journal: Journal, pid: number, endedAt: number): boolean {
+/** A node that dies just after a run may have stored its retry, and yet have sent no event. */
+function diesBeforeEvent(journal: Journal, pid: number, endedAt: number): boolean {
   return journal.list('exited', pid).some(({ how, at }) => how !== 'stop' && at <= endedAt + EVENT_MS);
 }
 

@@ -2,9 +2,8 @@
 import { isSteady, measureSkew, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
-import { countAttempts } from './outcomes.js';
-import { CANCEL_MS, groupRuns } from './runs.js';
-import { diesBeforeEvent, groupTicks, idOf, isClosed } from './ticks.js';
+import { CANCEL_MS } from './runs.js';
+import { groupTicks, idOf, isClosed } from './ticks.js';
 
 export function* findLostTimers(journal: Journal): Findings {
   const ticks = groupTicks(journal);
@@ -18,19 +17,8 @@ export function* findLostTimers(journal: Journal): Findings {
       const id = idOf({ job: 'timer', key, dueAt });
       return verb === 'cancel' || isClosed(ticks.get(id)) || missed.has(id);
     });
-    if (!isMet && !isKeptAsFailed(journal, key)) yield { fault: 'a timer is lost', evidence: last };
+    if (!isMet) yield { fault: 'a timer is lost', evidence: last };
   }
-}
-
-/** The last attempt has thrown, its node has died before the event, and the operator has found the timer among the failed ones. */
-function isKeptAsFailed(journal: Journal, key: string): boolean {
-  const run = groupRuns(journal).get(`timer/${key}`)?.at(-1);
-  if (run?.result !== 'threw' || run.attempt < countAttempts(journal, { type: 'failed', job: 'timer' }))
-    return false;
-  const isListed = journal
-    .list('listed')
-    .some(({ what, items, at }) => what === 'failed' && items.includes(key) && at > run.endedAt);
-  return isListed && diesBeforeEvent(journal, run.pid, run.endedAt);
 }
 
 export function* findWrongTimers(journal: Journal): Findings {

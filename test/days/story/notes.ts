@@ -102,7 +102,7 @@ export type Fact =
   | { readonly type: 'wrote' | 'read'; readonly run: string; readonly stamp: number }
   | {
       readonly type: 'listed';
-      readonly what: 'cache' | 'room' | 'followed' | 'failed';
+      readonly what: 'cache' | 'room' | 'followed';
       readonly items: readonly string[];
     }
   /** `keptSince` is by the name of a method and a result. */

@@ -11,7 +11,7 @@
  *   rewriting   recording
  *
  * `(decide)` stands for `decideNext()`, which results in `deciding` if something is due, in `recording` if this node must give up a tick,
- * or else in `idle`. A decision that gives up a tick passes through `reported`.
+ * or else in `idle`. A decision or a result that gives up a tick passes through `reported`.
  */
 import type { Instant } from '../instant.js';
 import { omitErased, runsOfDecision, runsOfEnd, type EndedRun } from './ended-runs.js';
@@ -135,6 +135,12 @@ class Job implements JobMachine {
     // The node did not get the answer to its claim. Other leaders would wait for the result (C4).
     if (run?.owner === by.owner)
       return this.recordResult({ run, result: 'notStarted', error: null, endedAt: wall }, register);
+    // The node that has run a failed attempt emits its events itself.
+    if (register?.record.report?.failed && register.record.report.interrupted?.owner === by.owner) {
+      const { report: _made, ...record } = register.record;
+      this.write(record, register, true);
+      return { type: 'reported', change: { type: 'write', record } };
+    }
     if (!leads()) return { type: 'idle', until: mono + CHECK_MS };
     const plan = this.planOf(register);
     if (plan === undefined) return { type: 'idle', until: mono + CHECK_MS, dueAt: Infinity };
@@ -164,8 +170,8 @@ class Job implements JobMachine {
 
   /** An interruption with a claim needs no note: if that claim is not used, the next one reports it. */
   private propose(change: JobChange, register: JobRegister | undefined, owner: string): State {
-    const { record, missed, interrupted, claim } = change;
-    const lost = missed ? { missed } : interrupted && !claim && { interrupted };
+    const { record, missed, interrupted, failed, claim } = change;
+    const lost = missed ? { missed } : interrupted && !claim && { interrupted, ...(failed && { failed }) };
     const runs = runsOfDecision(register?.record, change, change.interrupted && this.planOf(register));
     this.write(
       record && lost ? { ...record, report: { ...lost, owner, at: this.now.wall } } : record,
@@ -193,7 +199,7 @@ class Job implements JobMachine {
     const { report, ...record } = register.record;
     const { owner } = this.config.self();
     if (report?.owner === owner) {
-      this.write(record, register, false);
+      this.write(record, register, report.failed !== undefined);
       return { type: 'reported', change };
     }
     const hasClaim = outcome.type === 'done' && record.run?.owner === owner;

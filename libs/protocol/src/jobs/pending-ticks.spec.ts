@@ -44,7 +44,9 @@ class Timeline {
 
   end(result: RunResult, endedAt: number): void {
     const run = this.record.run as StoredRun;
-    this.record = ended(this.record, { run, result, error: null, endedAt }, this.plan) as CronRecord;
+    const next = ended(this.record, { run, result, error: null, endedAt }, this.plan) as CronRecord;
+    // The machine of the job removes a report before it decides again.
+    this.record = { ...next, report: undefined };
   }
 
   change(now: number, next: ReturnType<typeof timing>): void {

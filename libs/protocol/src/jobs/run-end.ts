@@ -36,8 +36,14 @@ function finishTick(record: CronRecord, run: StoredRun, end: RunEnd, plan?: JobP
 function retryOrGiveUp(record: CronRecord, run: StoredRun, end: RunEnd, plan?: JobPlan): CronRecord {
   const noted = withPastRun(record, run, 'failed', end);
   if (end.isFinal || plan === undefined || !repeatsFailure(plan, record, end.endedAt, end.delayMs))
-    return withResult(noted, run, 'failed', end);
+    return withFailureReport(withResult(noted, run, 'failed', end), end);
   return { ...noted, run: planRetry(plan, record, releaseRun(run, end), end) };
+}
+
+/** The events of a failure follow its write, and no later attempt tells of this one. So they must outlast a crash in between (C4). */
+function withFailureReport(record: CronRecord, { run, definitionId, endedAt }: RunEnd): CronRecord {
+  const failed = { error: record.last?.error ?? null, ...(definitionId !== undefined && { definitionId }) };
+  return { ...record, report: { interrupted: run, failed, owner: run.owner ?? '', at: endedAt } };
 }
 
 /** The run is `postponed` if a lock, a limit or its method has put it off, and otherwise `backingOff` until now. It gets its attempt back. */

@@ -71,10 +71,7 @@ export class JobCalls implements Record<JobVerb, (call: Call) => unknown> {
   async tidy(): Promise<void> {
     for (const handler of ['timer', 'poll'])
       for (const { name, next, running } of await this.crons.listSchedules({ handler, failing: true }))
-        if (next === null && running === null) {
-          this.world.note({ type: 'listed', what: 'failed', items: [name] });
-          await this.crons.cancel(handler, name);
-        }
+        if (next === null && running === null) await this.crons.cancel(handler, name);
     for (const { name, nodes } of this.crons.list())
       if (name.startsWith('Cleanup') && nodes.length === 0) await this.crons.cancel(name);
   }

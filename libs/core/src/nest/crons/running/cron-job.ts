@@ -448,6 +448,7 @@ export class CronJob {
       case 'decided':
         return this.runs.reportDecision(effect);
       case 'outdated':
+        this.runs.releaseEvents(key);
         return this.listener.outdated?.(key, effect.runs);
       case 'run':
         return void this.runs.run(effect);

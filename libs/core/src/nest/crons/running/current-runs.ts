@@ -4,6 +4,7 @@ import {
   ClusterError,
   definitionOfRun,
   describeAttempt,
+  describeClaim,
   repeatsRun,
   REST_MAX_MS,
   type CronRecord,
@@ -106,7 +107,16 @@ export class CurrentRuns {
     this.counts.missed += change.missed?.count ?? 0;
     if (runs.some(({ isGivenUp }) => isGivenUp)) this.givenUpAt = this.parts.runtime.wall();
     for (const ended of runs) this.reportEnd(key, ended);
-    this.listener.decided(this.nameRecord(key), change);
+    const { failed, interrupted: run, record } = change;
+    // A schedule that has been replaced no longer has the data for the event of a failure.
+    if (!failed || !run || !record || failed.definitionId !== record.definition?.id)
+      return this.listener.decided(this.nameRecord(key), change);
+    const error = new Error(failed.error ?? '');
+    this.logger.warn(
+      `the job ${this.nameRecord(key)} has failed on ${run.node}, which may not have reported that: ${error.message}`,
+    );
+    this.reportFailure({ name: key, run, record }, error, false);
+    this.reportEnd(key, { ...describeClaim(run, 'failed'), error: failed.error, isGivenUp: true });
   }
 
   async run(effect: Effect<'run'>): Promise<void> {
@@ -299,8 +309,11 @@ export class CurrentRuns {
     return plan !== undefined && repeatsRun(plan, current, end, this.parts.clock.now());
   }
 
-  private reportFailure(effect: Effect<'run'>, error: unknown, isRepeated: boolean): void {
-    const { name: key, run, record } = effect;
+  private reportFailure(
+    { name: key, run, record }: Pick<Effect<'run'>, 'name' | 'run' | 'record'>,
+    error: unknown,
+    isRepeated: boolean,
+  ): void {
     const { runtime } = this.parts;
     const data = dataOf({ definition: definitionOfRun(record) });
     this.listener.threw(
