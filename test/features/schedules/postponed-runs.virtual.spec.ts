@@ -6,6 +6,7 @@ import {
   RateLimitError,
   WithLock,
 } from '@nest-cluster/core';
+import { aborted } from '../jobs/jobs.fixture.js';
 import { BacklogStage } from './backlog.fixture.js';
 
 let stage: BacklogStage;
@@ -52,6 +53,22 @@ describe.each([
       stage.lines.filter((line) => line.includes('mail')),
       await schedules(),
     ]).toEqual([1, [], [], []]);
+  });
+
+  it('a postponement holds if a shutdown has aborted its run', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    stage.work = async (tick) => {
+      if (stage.ticks.length > 1) return;
+      await aborted(tick).catch(() => undefined);
+      throw new PostponeError('60s');
+    };
+    await stage.add(1);
+    await stage.until(() => stage.ticks.length > 0);
+    await stage.cluster.finish(stage.leader.stop());
+    await stage.cluster.advance(50_000);
+    expect(stage.ticks).toHaveLength(1);
+    await stage.cluster.advance(15_000);
+    expect(stage.ticks.map(({ attempt }) => attempt)).toEqual([1, 1]);
   });
 
   it('later ticks wait behind a long postponement, and no node warns', async () => {

@@ -182,6 +182,16 @@ describe('a run', () => {
     expect(job.claim(2)).toMatchObject({ isManual: true, attempt: 2 });
   });
 
+  it.each([
+    ['repeats no tick after a small step of the clock', 5, []],
+    ['brings the job back after a clock that was far ahead', 15, ['1+0']],
+  ])('that is manual %s', (_what, ahead, runs) => {
+    const job = new Job();
+    job.at(ahead);
+    job.set({ askedAt: START + 0.5 * MINUTE });
+    expect([job.at(0.5), job.at(1)]).toEqual([['0.5+0'], runs]);
+  });
+
   it('can be started manually while the job is paused, which does not change the schedule', () => {
     const job = new Job();
     job.record = { ...emptyRecord(job.plan, START), isPaused: true, askedAt: START + 1.5 * MINUTE };

@@ -26,8 +26,11 @@ import {
   runStateOf,
 } from './states.js';
 
-/** A record that is so far ahead comes from a clock that was wrong, in milliseconds. After `run()`, less is enough (C2). */
-const AHEAD_MS = { usual: 86_400_000, asked: 10_000 };
+/**
+ * A record that is so far ahead comes from a clock that was wrong, in milliseconds. After `run()`, less is enough. A job waits out a
+ * smaller step, because a call that happens to follow it must not repeat ticks (C2).
+ */
+const AHEAD_MS = { usual: 86_400_000, asked: 600_000 };
 
 /** What a decision depends on. */
 interface Step {

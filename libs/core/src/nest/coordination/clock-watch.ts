@@ -134,6 +134,7 @@ export class ClockWatch {
   private async ask(node: NodeInfo, plane: Pick<ControlPlane, 'view'>): Promise<void> {
     const { name, incarnation } = node;
     const sentAt = this.runtime.mono();
+    this.clock.noteQuestion(sentAt);
     const [theirs, storeTime = theirs] = [await this.bus.request(name, CLOCK_QUERY.topic, true)].flat();
     const answered = this.runtime.clocks();
     const wayMs = (answered.mono - sentAt) / 2;

@@ -79,4 +79,14 @@ describe('ClusterClock', () => {
     clock.learn('b', START, present);
     expect(clock.isSure(() => 9, 1_000)).toBe(true);
   });
+
+  it.each([
+    ['a node that has not answered for 3 s', false, true],
+    ['no question that was answered', true, false],
+  ])('lets jobs begin at once after %s', (_what, isAnswered, isSure) => {
+    const clock = new ClusterClock();
+    clock.noteQuestion(1_000);
+    if (isAnswered) clock.learn('a', START, new Set(['a']));
+    expect(clock.isSure(() => 2, 4_000)).toBe(isSure);
+  });
 });

@@ -28,11 +28,18 @@ export class ClusterClock {
   private before = 0;
   /** Monotonic time from which jobs follow this clock, whatever it knows. */
   private surelyFrom: number | undefined;
+  /** Monotonic time of the first question since the last answer. */
+  private askedAt: number | undefined;
 
   constructor(@Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME) {}
 
   knows(incarnation: string): boolean {
     return this.others.has(incarnation);
+  }
+
+  /** This node has asked another one for its clock. The time without an answer counts for the wait of jobs. */
+  noteQuestion(mono: number): void {
+    this.askedAt ??= mono;
   }
 
   /** The clock of another node shows this time now. Forgets the nodes that are not among `present`. */
@@ -42,6 +49,7 @@ export class ClusterClock {
     present: ReadonlySet<string>,
     clocks: Instant = this.runtime.clocks(),
   ): void {
+    this.askedAt = undefined;
     this.before = this.now(clocks) - clocks.mono;
     const known = [...this.others].filter(([other]) => present.has(other));
     this.others = new Map([...known, [incarnation, wall - clocks.mono]]);
@@ -61,7 +69,7 @@ export class ClusterClock {
    */
   isSure(countOthers: () => number, mono = this.runtime.mono()): boolean {
     if (this.surelyFrom === -Infinity || this.others.size >= countOthers()) return true;
-    this.surelyFrom ??= mono + WAIT_MS;
+    this.surelyFrom ??= (this.askedAt ?? mono) + WAIT_MS;
     return mono >= this.surelyFrom;
   }
 

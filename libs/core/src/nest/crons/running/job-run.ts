@@ -161,7 +161,9 @@ export class JobRun {
       } catch (error) {
         abortIfLost();
         this.pendingAbort?.();
-        return this.findPostponement() ?? this.aborted ?? this.judgeError(error);
+        // The next node must not begin a run at once that has asked for a later time.
+        const asksForDelay = error instanceof PostponeError && this.reason === 'stopped';
+        return this.findPostponement() ?? (asksForDelay ? undefined : this.aborted) ?? this.judgeError(error);
       } finally {
         this.ownsSchedule &&= this.aborted !== undefined;
       }
