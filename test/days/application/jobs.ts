@@ -125,10 +125,10 @@ export function defineAlerts({ note }: Surroundings): Type {
     }
 
     @OnCronInterrupted()
-    noteInterrupted({ job, scheduledAt, isRepeated }: CronInterruptedEvent): void {
+    noteInterrupted({ job, scheduledAt, isRepeated, node }: CronInterruptedEvent): void {
       if (isChore(job))
         note({ type: 'dropped', chore: job === CHIME ? 'chime' : 'round', dueAt: scheduledAt });
-      else note({ type: 'interrupted', ...tickOf(job, scheduledAt), isRepeated });
+      else note({ type: 'interrupted', ...tickOf(job, scheduledAt), isRepeated, node });
     }
   }
   return Alerts;

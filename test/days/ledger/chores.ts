@@ -27,6 +27,16 @@ function hasCrash(journal: Journal, from: number, to: number): boolean {
   return journal.list('exited').some(({ how, at }) => how !== 'stop' && at >= from && at <= to);
 }
 
+/** A process that has the name of a crashed one is no member until that name is free. It sees changes then, but gets no receipts. */
+function awaitsName(journal: Journal, from: number, to: number): boolean {
+  const launches = journal.list('launched');
+  return launches.some(({ pid, name, at }) => {
+    const former = launches.findLast((each) => each.name === name && each.at < at);
+    const exit = former && journal.list('exited', former.pid)[0];
+    return exit !== undefined && exit.how !== 'stop' && at <= to && journal.findGreen(pid) > from;
+  });
+}
+
 function excuseLoss(journal: Journal, from: number, to: number): Excuse | undefined {
   return journal.isForgotten(from, to) ? 'lostWrites' : undefined;
 }
@@ -210,7 +220,8 @@ export function* findRepeatedChanges(journal: Journal): Findings {
   ).values())
     for (const again of calls.slice(1)) {
       const since = orders.get(again.id ?? 0) ?? 0;
-      if (isSteady(journal, since, again.at) && !hasCrash(journal, since, again.at))
+      const hasCause = hasCrash(journal, since, again.at) || awaitsName(journal, since, again.at);
+      if (isSteady(journal, since, again.at) && !hasCause)
         yield { fault: 'a listener gets a change twice without a cause', evidence: again };
     }
 }

@@ -47,7 +47,7 @@ const ended = { type: 'ended', ...tick, run: 'a', isDone: true } as const;
 const took = { type: 'took', right: 'wallet', token: 1 } as const;
 const saw = { type: 'saw', when: 'ready', since: 5_000, count: 0, keys: [] } as const;
 const failed = { type: 'failed', ...tick, isRepeated: true, attempt: 1, code: 'Error' } as const;
-const interrupted = { type: 'interrupted', ...tick, isRepeated: true } as const;
+const interrupted = { type: 'interrupted', ...tick, isRepeated: true, node: 'a' } as const;
 const missed = { type: 'missed', ...tick, count: 1, isReplaced: true } as const;
 const cut: Line = [1, { type: 'disturbed', how: 'link', until: 30_000 }];
 const ran: Line[] = [
@@ -199,6 +199,23 @@ it.each([
       [20, { ...began, run: 'b', attempt: 2 }, 2],
     ]);
     expect(faults.includes('a tick of report runs twice')).toBe(isWrong);
+  },
+);
+
+it.each([
+  [false, false, [cut]],
+  [true, true, [cut]],
+  [true, false, []],
+])(
+  'judges a failure that another node reports as wrong: %s, if it is repeated: %s',
+  (isWrong, isRepeated, faults) => {
+    const lines: Line[] = [
+      [10, began],
+      [11, { ...ended, isDone: false }],
+      [17, { ...failed, isRepeated }, 2],
+    ];
+    const found = judge([...faults, ...lines]);
+    expect(found.includes('an attempt fails although its method was not called')).toBe(isWrong);
   },
 );
 

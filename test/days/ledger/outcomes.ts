@@ -37,7 +37,15 @@ export function* findCauselessFailures(journal: Journal): Findings {
       (!isTimeout && run.result === 'threw' && run.postponedMs === undefined);
     if (runs.length === 0)
       yield { fault: 'an attempt fails although its method was not called', evidence: report };
-    else if (!candidates.some(hasFailed)) yield { fault: 'a healthy run counts as failed', evidence: report };
+    else if (!candidates.some(hasFailed)) {
+      // An engine that loses writes may lose the lock of the method too.
+      const isLockLost = report.code === 'CLUSTER_LOCK_LOST' && journal.isForgotten(report.dueAt, report.at);
+      yield {
+        fault: 'a healthy run counts as failed',
+        evidence: report,
+        excuse: isLockLost ? 'lostWrites' : undefined,
+      };
+    }
   }
   for (const report of journal.list('interrupted'))
     if (isCalm(journal, report.dueAt, report.at) && !isChanged(journal, report))
@@ -58,7 +66,10 @@ export function* findAbandonedTicks(journal: Journal): Findings {
     )
       continue;
     // A claim whose node fails before the call counts too, and so it may be known only from the number of a later attempt.
-    const made = Math.max(reports.length, ...runs.map(({ attempt }) => attempt));
+    const made = Math.max(
+      reports.length,
+      ...runs.map(({ attempt }) => attempt + Number(isUnseenClaim(journal, last, runs))),
+    );
     const used = made - runs.filter((run) => isMoved(journal, run)).length;
     if (
       journal.story.options.guarantee !== 'atMostOnce' &&
@@ -69,6 +80,18 @@ export function* findAbandonedTicks(journal: Journal): Findings {
     if (isLeftOnOneNode(journal, last, runs))
       yield { fault: 'one replica uses up all attempts beside a healthy one', evidence: last };
   }
+}
+
+/** The event names a node that has died without beginning the method, so its claim came after the last run. */
+function isUnseenClaim(journal: Journal, report: Report, runs: readonly Run[]): boolean {
+  if (report.type !== 'interrupted') return false;
+  const named = journal.list('launched').filter(({ name }) => name === report.node);
+  const last = runs.at(-1);
+  return (
+    last !== undefined &&
+    named.every(({ pid }) => pid !== last.pid) &&
+    named.some(({ pid }) => journal.findExit(pid) >= last.at && journal.findExit(pid) <= report.at)
+  );
 }
 
 export function* findHastyRetries(journal: Journal): Findings {

@@ -180,7 +180,8 @@ function findSpans(journal: Journal, hasCode: (launch: Note<'launched'>) => bool
       const exit = journal.findExit(pid);
       return [
         at,
-        journal.list('began').find((run) => run.job === 'report' && run.dueAt > exit)?.at ?? Infinity,
+        journal.list('began').find((run) => run.job === 'report' && Math.min(run.dueAt, run.at) > exit)?.at ??
+          Infinity,
       ];
     });
 }

@@ -39,7 +39,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'this.agreed = this.engine',
     to: 'this.agreed = PLANTED ? this.own : this.engine',
     fault: 'an entry expires at a wrong time',
-    seed: 1,
+    seed: 4,
   },
   'a message waits for no write': {
     file: 'core/src/planes/bus/held-messages.ts',
@@ -151,7 +151,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'now > BAYS_END',
     to: '$& && !PLANTED',
     fault: 'behind the backlog of another key',
-    seed: 49725,
+    seed: 5,
   },
   'a postponed run does not wait': {
     file: `${NEST}/crons/declaring/postpone-error.ts`,

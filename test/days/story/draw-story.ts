@@ -206,7 +206,9 @@ function drawStories(
     })
     .map(limitBacklog)
     .map(addTenants)
-    .map((story) => (seed % 17 === 2 ? spreadRuns(story) : story));
+    .map((story) => (seed % 17 === 2 ? spreadRuns(story) : story))
+    .map((story) => (seed % 19 === 4 ? misleadNode(story) : story))
+    .map((story) => (seed % 37 === 5 && backend === 'indexed' ? crowdTenant(story) : story));
 }
 
 /** The seed chooses these, so that they meet each backend, and days with and without backlogs. */
@@ -225,6 +227,28 @@ function spreadRuns({ acts, recipes, options, setup }: Story): Story {
     recipes: RECIPES.filter((recipe) => needed.includes(recipe)),
     options: { ...options, runOn: 'any' },
     setup: { ...setup, size: 3 },
+  };
+}
+
+/** Chance hardly ever keeps one clock wrong for the whole life of a ticket, so some days begin like that. */
+function misleadNode({ acts, recipes, options, setup }: Story): Story {
+  const { seed } = setup;
+  const byMs = (seed % 2 === 0 ? 1 : -1) * (8_000 + (seed % 11) * 1_000);
+  return {
+    acts: [{ type: 'clock', who: seed % 3 === 0 ? 'leader' : 1, byMs, ms: 40_000, thenMs: 50_000 }, ...acts],
+    recipes: RECIPES.filter((recipe) => recipe === 'entries' || recipes.includes(recipe)),
+    options,
+    setup: { ...setup, size: 3 },
+  };
+}
+
+/** Chance hardly ever gives one key a backlog that lasts while slots are free, so some days begin like that. */
+function crowdTenant({ acts, recipes, options, setup }: Story): Story {
+  return {
+    acts: [{ type: 'batch', count: 30, runMs: 7_000, ms: 1_000, thenMs: 60_000 }, ...acts],
+    recipes: RECIPES.filter((recipe) => recipe === 'timer' || recipes.includes(recipe)),
+    options: { ...options, timeoutMs: undefined },
+    setup: { ...setup, concurrency: 4, perKey: 1, guards: [] },
   };
 }
 

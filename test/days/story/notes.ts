@@ -146,7 +146,7 @@ export type Fact =
       readonly attempt: number;
       readonly code: string;
     } & Tick)
-  | ({ readonly type: 'interrupted'; readonly isRepeated: boolean } & Tick)
+  | ({ readonly type: 'interrupted'; readonly isRepeated: boolean; readonly node: string } & Tick)
   | { readonly type: 'took' | 'gave' | 'lost'; readonly right: Right; readonly token: number }
   | { readonly type: 'turned'; readonly subject: string; readonly isOn: boolean }
   | {
