@@ -66,6 +66,18 @@ describe.each(BACKENDS)('L15: a leader-only @Cron() on the %s', (backend) => {
     expect(runs).toHaveLength(1);
   });
 
+  it('is a job of its own in each election, although the timers have one name', async () => {
+    const cluster = await stage.start((name) => [defineCron(undefined, {}, name.split('-')[0])], {
+      backend,
+      now: before(20_000),
+      nodes: ['api-1', 'worker-1', 'worker-2'],
+    });
+    await advanceTo(30);
+    expect(runs).toEqual([0, 0]);
+    const jobs = cluster.node('api-1').get(ClusterCrons).list();
+    expect(jobs.map(({ name }) => name)).toEqual(['job@api', 'job@worker']);
+  });
+
   it('makes one run of several missed ticks', async () => {
     const cluster = await stage.start([defineCron('*/10 * * * * *')], { backend, now: before(1_000) });
     for (const node of cluster.nodes) node.leadership.standBack(true);

@@ -140,8 +140,11 @@ export class NestTimers {
     const given = metadataOf(method, 'SCHEDULER_NAME');
     const twins = this.timers.filter((each) => each.label === label).length;
     const defaultName = label.slice(0, -'()'.length) + (twins === 0 ? '' : ` ${twins + 1}`);
-    const [entry, name] =
+    const [entry, localName] =
       typeof given === 'string' && given ? [given, given] : [this.runtime.id(), defaultName];
+    // Applications that share a cluster may give their timers one name, and only their elections tell them apart.
+    const election = electionNameOf(method);
+    const name = election === undefined ? localName : `${localName}@${election}`;
     const timer: NestTimer = { ...target, kind, entry, name, options, isRecorded: false, runs: 0 };
     this.timers.push(timer);
     const tick = (): unknown => this.takeTick(timer);
