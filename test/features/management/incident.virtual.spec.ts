@@ -126,6 +126,16 @@ it('pauses and resumes a handler, whose failed schedules stay failed', async () 
   expect([await post('letter/pause'), await post('mail/run')]).toEqual([404, 404]);
 });
 
+it('lists a failed schedule that is paused as failed only on request', async () => {
+  const crons = api.app.get(ClusterCrons);
+  await time.finish(crons.pause('mail', '89'));
+  await time.advance(1_000);
+  const path = '/schedules?prefix=mail/89&state=failed';
+  expect(await read(path)).toMatchObject({ schedules: [] });
+  expect(await read(`${path}&withPaused=true`)).toMatchObject({ schedules: [{ state: 'paused' }] });
+  await time.finish(crons.resume('mail', '89'));
+});
+
 it('says which nodes may be halted', async () => {
   expect((await read<ClusterResponse>('')).nodes).toMatchObject([
     { name: 'api', view: { allowsHalt: false } },

@@ -119,9 +119,10 @@ export class SchedulesController {
 function searchOf(request: HttpRequest): ScheduleSearch {
   const state = oneOf(request, 'state', JOB_STATES);
   const search = parameter(request, 'search')?.toLowerCase() ?? '';
+  const withPaused = state === 'failed' && flagOf(request, 'withPaused') === true;
   const matches = (each: CronStatus): boolean =>
     each.id.toLowerCase().includes(search) &&
-    (!state || findCronState(each) === state || (state === 'failed' && each.isPaused && each.failures > 0));
+    (!state || findCronState(each) === state || (withPaused && each.isPaused && each.failures > 0));
   return {
     ...pageOf(request),
     handler: parameter(request, 'handler'),

@@ -185,6 +185,7 @@ export const scheduleOperations: Operations<'list' | 'count' | 'act' | 'actOnHan
         'one page with the due schedules that have waited longest; other filters look at 1,000 of them',
       ),
       state: choice(...JOB_STATES),
+      withPaused: flag('with the state failed, also paused schedules whose last run has failed'),
       search: text('only those whose name contains this text, in any case'),
     },
     answer: {

@@ -4,7 +4,7 @@ import { countOf, queryOf } from './job-filter.js';
 describe('the filters of the jobs view', () => {
   it('ask for nothing that needs a scan to find a failed or a named schedule among many', () => {
     const filter = { state: 'failed', search: '42', handler: 'mail' };
-    expect(queryOf(filter, false)).toBe('handler=mail&search=42&state=failed');
+    expect(queryOf(filter, false)).toBe('handler=mail&search=42&state=failed&withPaused=true');
     expect(queryOf(filter, true)).toBe('handler=mail&prefix=mail%2F42&failing=true');
     expect(queryOf({ state: '', search: 'mail/42', handler: '' }, true)).toBe('prefix=mail%2F42');
   });

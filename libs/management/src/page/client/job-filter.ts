@@ -31,7 +31,7 @@ export function queryOf({ state, search, handler }: JobFilter, usesIndex: boolea
   const condition = state === 'due' ? { due: 'true' } : { state };
   const query = usesIndex
     ? { handler, prefix, ...(state === 'failed' ? { failing: 'true' } : condition) }
-    : { handler, search, ...condition };
+    : { handler, search, ...condition, ...(state === 'failed' && { withPaused: 'true' }) };
   return String(new URLSearchParams(Object.entries(query).filter(([, value]) => value !== '')));
 }
 
