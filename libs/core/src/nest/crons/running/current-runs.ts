@@ -112,9 +112,7 @@ export class CurrentRuns {
     if (!failed || !run || !record || failed.definitionId !== record.definition?.id)
       return this.listener.decided(this.nameRecord(key), change);
     const error = new Error(failed.error ?? '');
-    this.logger.warn(
-      `the job ${this.nameRecord(key)} has failed on ${run.node}, which may not have reported that: ${error.message}`,
-    );
+    this.logger.reportFailure(`the job ${this.nameRecord(key)} failed`, error);
     this.reportFailure({ name: key, run, record }, error, false);
     this.reportEnd(key, { ...describeClaim(run, 'failed'), error: failed.error, isGivenUp: true });
   }
