@@ -119,7 +119,7 @@ describe.each(['the index', 'an engine', 'a mesh'] as const)('with %s', (setup) 
     await stage.add(1, { delay: 100, data: { to: 'ada' } });
     await stage.until(() => release.mock.calls.length > 1);
     release.mockReturnValue();
-    await stage.cluster.advance(30_000);
+    await stage.cluster.advance(90_000);
     release.mockRestore();
     expect(seen).toMatchObject([
       { type: 'cronFailed', error: { message: '503' }, attempt: 1, isRepeated: false, data: { to: 'ada' } },
@@ -127,6 +127,24 @@ describe.each(['the index', 'an engine', 'a mesh'] as const)('with %s', (setup) 
     ]);
     expect(stage.ticks).toHaveLength(1);
   });
+
+  if (setup !== 'a mesh')
+    it('a final failure is told once if an outage follows its write', async () => {
+      await stage.startWith(OnClusterSchedule('mail', { attempts: 1, runOn: 'any' }));
+      stage.work = () => Promise.reject(new Error('503'));
+      const seen: string[] = [];
+      for (const node of stage.cluster.nodes)
+        for (const type of ['cronFailed', 'cronInterrupted'] as const)
+          node.get(ClusterEvents).subscribe(type, () => {
+            stage.cluster.engine.isAvailable = seen.push(type) > 1;
+          });
+      await stage.add(1);
+      await stage.until(() => seen.length > 0);
+      await stage.cluster.advance(6_000);
+      stage.cluster.engine.isAvailable = true;
+      await stage.cluster.advance(80_000);
+      expect(seen).toEqual(['cronFailed']);
+    });
 
   it('a final failure is told once if no node crashes', async () => {
     await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }));

@@ -5,7 +5,8 @@
  *   state       tick        done                  conflict    failed     ended
  *   idle        (decide)
  *   deciding                working or (decide)   (decide)    idle
- *   reported                working or (decide)   reported    idle
+ *   reported                working or (decide)   reported    idle or reporting
+ *   reporting   (decide)
  *   working                                                              recording
  *   recording               (decide)              recording   rewriting
  *   rewriting   recording
@@ -28,7 +29,9 @@ type State =
   /** A quorum has to store the change. */
   | { readonly type: 'deciding'; readonly change: JobChange; readonly runs: readonly EndedRun[] }
   /** The change is stored and reported. A quorum has to store that no other node must report it. */
-  | { readonly type: 'reported'; readonly change: JobChange }
+  | { readonly type: 'reported'; readonly change: JobChange; readonly ownFailure?: JobRegister }
+  /** That write has failed for a failure of this node. It is tried again at this monotonic time. */
+  | { readonly type: 'reporting'; readonly register: JobRegister; readonly until: number }
   /** `register` contains the claim. `isSeen`: the copy of this node has shown that claim too. */
   | {
       readonly type: 'working';
@@ -53,6 +56,7 @@ interface Handled {
   readonly idle: 'tick' | 'changed';
   readonly deciding: 'answered';
   readonly reported: 'answered';
+  readonly reporting: 'tick';
   readonly working: 'ended' | 'changed';
   readonly recording: 'answered';
   readonly rewriting: 'tick';
@@ -73,6 +77,8 @@ const CHECK_MS = 1_000;
 const RETRY_MS = 100;
 /** For so many milliseconds, a report is left to the node that has recorded it. */
 const REPORT_MS = 5_000;
+/** The same for a failure whose node is still up. It has emitted the events, and only an outage keeps it from saying so. */
+const OWN_REPORT_MS = 60_000;
 
 class Job implements JobMachine {
   private state: State = { type: 'idle', until: 0 };
@@ -84,7 +90,13 @@ class Job implements JobMachine {
       tick: () => this.decideNext(this.config.register()),
     },
     deciding: { answered: (state, { outcome }) => this.applyDecision(state, outcome) },
-    reported: { answered: ({ change }, { outcome }) => this.closeReport(change, outcome) },
+    reported: {
+      answered: ({ change, ownFailure: register }, { outcome }) =>
+        register && outcome.type === 'failed'
+          ? { type: 'reporting', register, until: this.now.mono + RETRY_MS }
+          : this.closeReport(change, outcome),
+    },
+    reporting: { tick: ({ register }) => this.decideNext(register) },
     working: {
       changed: (state) => this.abortIfObsolete(state),
       ended: ({ run, register }, input) => {
@@ -136,10 +148,10 @@ class Job implements JobMachine {
     if (run?.owner === by.owner)
       return this.recordResult({ run, result: 'notStarted', error: null, endedAt: wall }, register);
     // The node that has run a failed attempt emits its events itself.
-    if (register?.record.report?.failed && register.record.report.interrupted?.owner === by.owner) {
+    if (register && this.hasOwnFailure(register.record)) {
       const { report: _made, ...record } = register.record;
       this.write(record, register, true);
-      return { type: 'reported', change: { type: 'write', record } };
+      return { type: 'reported', change: { type: 'write', record }, ownFailure: register };
     }
     if (!leads()) return { type: 'idle', until: mono + CHECK_MS };
     const plan = this.planOf(register);
@@ -148,7 +160,8 @@ class Job implements JobMachine {
     if (delayMs === Infinity) return { type: 'idle', until: mono + CHECK_MS };
     if (register?.record.report) {
       const { owner, at, ...report } = register.record.report;
-      if (owner !== by.owner && Math.abs(wall - at) < REPORT_MS)
+      const isKept = report.failed && report.interrupted?.owner === owner && isUp(owner, report.interrupted);
+      if (owner !== by.owner && Math.abs(wall - at) < (isKept ? OWN_REPORT_MS : REPORT_MS))
         return { type: 'idle', until: mono + CHECK_MS };
       return this.propose({ type: 'write', record: register.record, ...report }, register, by.owner);
     }
@@ -198,12 +211,16 @@ class Job implements JobMachine {
     if (register === undefined) return this.decideNext(register);
     const { report, ...record } = register.record;
     const { owner } = this.config.self();
-    if (report?.owner === owner) {
-      this.write(record, register, report.failed !== undefined);
+    if (report?.owner === owner && !this.hasOwnFailure(register.record)) {
+      this.write(record, register, false);
       return { type: 'reported', change };
     }
     const hasClaim = outcome.type === 'done' && record.run?.owner === owner;
     return hasClaim ? this.beginRun(change, register) : this.decideNext(register);
+  }
+
+  private hasOwnFailure({ report }: CronRecord): boolean {
+    return report?.failed !== undefined && report.interrupted?.owner === this.config.self().owner;
   }
 
   private beginRun({ claim: run }: JobChange, register: JobRegister | undefined): State {

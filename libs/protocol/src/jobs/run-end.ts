@@ -2,7 +2,15 @@
 import type { CronPastRun, CronRecord, StoredRun, JobPlan, RunEnd } from './cron-record.js';
 import { completeTick, withPastRun, withResult } from './past-runs.js';
 import { planRetry, postponeRun, repeatsFailure, withMove } from './retries.js';
-import { definitionOfRun, isClaimed, isLeaving, isRecurring, isSameAttempt, isWithdrawn } from './states.js';
+import {
+  definitionOfRun,
+  hashData,
+  isClaimed,
+  isLeaving,
+  isRecurring,
+  isSameAttempt,
+  isWithdrawn,
+} from './states.js';
 
 /** The record after the run has ended. Null if it is to be deleted; undefined if the end changes nothing any more. */
 export function ended(record: CronRecord, end: RunEnd, plan?: JobPlan): CronRecord | null | undefined {
@@ -36,13 +44,13 @@ function finishTick(record: CronRecord, run: StoredRun, end: RunEnd, plan?: JobP
 function retryOrGiveUp(record: CronRecord, run: StoredRun, end: RunEnd, plan?: JobPlan): CronRecord {
   const noted = withPastRun(record, run, 'failed', end);
   if (end.isFinal || plan === undefined || !repeatsFailure(plan, record, end.endedAt, end.delayMs))
-    return withFailureReport(withResult(noted, run, 'failed', end), end);
+    return withFailureReport(withResult(noted, run, 'failed', end), hashData(record), end);
   return { ...noted, run: planRetry(plan, record, releaseRun(run, end), end) };
 }
 
 /** The events of a failure follow its write, and no later attempt tells of this one. So they must outlast a crash in between (C4). */
-function withFailureReport(record: CronRecord, { run, definitionId, endedAt }: RunEnd): CronRecord {
-  const failed = { error: record.last?.error ?? null, ...(definitionId !== undefined && { definitionId }) };
+function withFailureReport(record: CronRecord, dataHash: number, { run, endedAt }: RunEnd): CronRecord {
+  const failed = { error: record.last?.error ?? null, dataHash };
   return { ...record, report: { interrupted: run, failed, owner: run.owner ?? '', at: endedAt } };
 }
 

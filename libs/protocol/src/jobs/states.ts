@@ -7,6 +7,7 @@
  *   cancel()           deletes the record. If it is `claimed`, it sets `isCancelled`, and the end of the run deletes it
  *   schedule()         replaces the times and the data. A claimed run goes on with `isReplaced`
  */
+import { hashText } from '../hash.js';
 import type { Instants } from './cron-instants.js';
 import type { CronRecord, StoredRun, JobPlan, ScheduleDefinition } from './cron-record.js';
 
@@ -166,4 +167,9 @@ export function givenUpAt(record: CronRecord): number | undefined {
 /** The schedule whose data the current run receives. */
 export function definitionOfRun(record: CronRecord): ScheduleDefinition | undefined {
   return record.run?.isReplaced && record.renewedFrom ? record.renewedFrom : record.definition;
+}
+
+/** Shows whether a schedule still has the data of a run. Its id would not, because applications repeat their schedules at each start. */
+export function hashData(record: CronRecord): number {
+  return hashText(definitionOfRun(record)?.data ?? '');
 }

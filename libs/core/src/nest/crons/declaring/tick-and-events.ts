@@ -75,13 +75,13 @@ export class CronInterruptedEvent {
   ) {}
 }
 
-/** A run threw, or exceeded its `timeoutMs`. The node that ran it emits it. */
+/** A run threw, or exceeded its `timeoutMs`. The node that ran it emits it. If that is lost first, another one does so for a last attempt. */
 export class CronFailedEvent {
   readonly type = 'cronFailed';
   constructor(
     /** Name of the job, or `handler/name` of a schedule. */
     readonly job: string,
-    /** What the method threw. */
+    /** What the method threw. Another node has only its message. */
     readonly error: unknown,
     /** The instant at which the job was due, in milliseconds since 1970. */
     readonly scheduledAt: number,

@@ -5,6 +5,7 @@ import {
   definitionOfRun,
   describeAttempt,
   describeClaim,
+  hashData,
   repeatsRun,
   REST_MAX_MS,
   type CronRecord,
@@ -108,12 +109,11 @@ export class CurrentRuns {
     if (runs.some(({ isGivenUp }) => isGivenUp)) this.givenUpAt = this.parts.runtime.wall();
     for (const ended of runs) this.reportEnd(key, ended);
     const { failed, interrupted: run, record } = change;
-    // A schedule that has been replaced no longer has the data for the event of a failure.
-    if (!failed || !run || !record || failed.definitionId !== record.definition?.id)
-      return this.listener.decided(this.nameRecord(key), change);
+    if (!failed || !run || !record) return this.listener.decided(this.nameRecord(key), change);
     const error = new Error(failed.error ?? '');
     this.logger.reportFailure(`the job ${this.nameRecord(key)} failed`, error);
-    this.reportFailure({ name: key, run, record }, error, false);
+    // A listener would take the data of a later call for that of the run.
+    if (failed.dataHash === hashData(record)) this.reportFailure({ name: key, run, record }, error, false);
     this.reportEnd(key, { ...describeClaim(run, 'failed'), error: failed.error, isGivenUp: true });
   }
 
