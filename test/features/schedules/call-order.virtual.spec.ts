@@ -2,7 +2,6 @@
 import { ClusterCron, ClusterCrons, ClusterEvents, OnClusterSchedule, WithLock } from '@nest-cluster/core';
 import { seededRandom } from '@nest-cluster/protocol';
 import { fakeCrons } from '@nest-cluster/testing';
-import { CurrentRuns } from '../../../libs/core/src/nest/crons/running/current-runs.js';
 import { aborted } from '../jobs/jobs.fixture.js';
 import { BacklogStage } from './backlog.fixture.js';
 
@@ -108,19 +107,16 @@ describe.each(['the index', 'an engine', 'a mesh'] as const)('with %s', (setup) 
     await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }));
     stage.work = () => Promise.reject(new Error('503'));
     const lost = stage.leader;
+    const others = stage.cluster.nodes.filter((node) => node !== lost);
     const seen: unknown[] = [];
-    for (const node of stage.cluster.nodes)
+    for (const node of others)
       for (const type of ['cronFailed', 'cronEnded', 'cronInterrupted'] as const)
         node.get(ClusterEvents).subscribe(type, (event) => void seen.push(event));
-    const release = jest.spyOn(CurrentRuns.prototype, 'releaseEvents');
-    // The first call precedes the write, and the second one follows its answer.
-    const others = stage.cluster.nodes.filter((node) => node !== lost).map(({ name }) => name);
-    release.mockReturnValueOnce().mockImplementation(() => stage.cluster.split(others, [lost.name]));
+    // To the others, this looks like a crash just before the event.
+    const names = others.map(({ name }) => name);
+    lost.get(ClusterEvents).subscribe('cronFailed', () => stage.cluster.split(names, [lost.name]));
     await stage.add(1, { delay: 100, data: { to: 'ada' } });
-    await stage.until(() => release.mock.calls.length > 1);
-    release.mockReturnValue();
     await stage.cluster.advance(90_000);
-    release.mockRestore();
     expect(seen).toMatchObject([
       { type: 'cronFailed', error: { message: '503' }, attempt: 1, isRepeated: false, data: { to: 'ada' } },
       { type: 'cronEnded', run: { result: 'failed', error: '503', node: lost.name, isGivenUp: true } },
