@@ -60,6 +60,8 @@ it.each(['Exclude', 'Expose', 'Transform', 'Type'])(
     class Seat {
       owner = 'ada';
     }
+    // The copies of earlier cases are still loaded, and a name that two classes share identifies neither.
+    Object.defineProperty(Seat, 'name', { value: `Seat${name}` });
     decorate(...(['Transform', 'Type'].includes(name) ? [() => String] : []))(Seat.prototype, 'owner');
     @Injectable()
     class Seats {
