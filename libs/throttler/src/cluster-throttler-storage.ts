@@ -11,7 +11,7 @@ import {
   unfenced,
 } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
-import { countIn, decide, lifetimeOf, type Answer, type Count, type Limits } from './count.js';
+import { countIn, decide, lifetimeOf, type Answer, type Count, type Decision, type Limits } from './count.js';
 import { ALL_NODES, CountingNodes, keyOf, type Names } from './counting-nodes.js';
 import { ExactCounts, LateCountError } from './exact-counts.js';
 import { HeldCounts } from './held-counts.js';
@@ -108,9 +108,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   /** The request is counted on this node only if its write fails, because it would otherwise count twice. */
   private answerBeforeWrite(id: string, limits: Limits, written: Promise<unknown>): Answer {
     const runtime = runtimeOf(this.store);
-    const names = this.nodes.read(runtime.mono());
-    const others = [...this.readOthers(id, names), ...this.readLate(id)];
-    const { answer } = decide(this.readOwn(id, names), others, limits, runtime.wall());
+    const { answer } = this.decideHere(id, this.nodes.read(runtime.mono()), limits, runtime.wall());
     if (answer.isBlocked) return answer;
     const addLate = (requests: number): void => {
       const sum = (this.late.get(id) ?? 0) + requests;
@@ -145,8 +143,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     const names = await (this.batch ??= this.nextBatch());
     const key = keyOf(id, names.self);
     const now = runtimeOf(this.store).wall();
-    const others = [...this.readOthers(id, names), ...this.readLate(id)];
-    const { answer, next } = decide(this.readOwn(id, names), others, limits, now);
+    const { answer, next } = this.decideHere(id, names, limits, now);
     const ttl = next === undefined ? 0 : lifetimeOf(next, limits.ttl, now);
     if (next === undefined || ttl <= 0) return answer;
     this.unwritten.set(id, next, limits.ttl, now);
@@ -170,6 +167,11 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     await new Promise<void>((resolve) => runtimeOf(this.store).soon(resolve));
     this.batch = undefined;
     return this.nodes.read(runtimeOf(this.store).mono());
+  }
+
+  private decideHere(id: string, names: Names, limits: Limits, now: number): Decision {
+    const others = [...this.readOthers(id, names), ...this.readLate(id)];
+    return decide(this.readOwn(id, names), others, limits, now);
   }
 
   private readOwn(id: string, { self }: Names): Count | undefined {
