@@ -125,22 +125,26 @@ describe.each(['the index', 'an engine', 'a mesh'] as const)('with %s', (setup) 
   });
 
   if (setup !== 'a mesh')
-    it('a final failure is told once if an outage follows its write', async () => {
-      await stage.startWith(OnClusterSchedule('mail', { attempts: 1, runOn: 'any' }));
-      stage.work = () => Promise.reject(new Error('503'));
-      const seen: string[] = [];
-      for (const node of stage.cluster.nodes)
-        for (const type of ['cronFailed', 'cronInterrupted'] as const)
-          node.get(ClusterEvents).subscribe(type, () => {
-            stage.cluster.engine.isAvailable = seen.push(type) > 1;
-          });
-      await stage.add(1);
-      await stage.until(() => seen.length > 0);
-      await stage.cluster.advance(6_000);
-      stage.cluster.engine.isAvailable = true;
-      await stage.cluster.advance(80_000);
-      expect(seen).toEqual(['cronFailed']);
-    });
+    it.each([5_300, 6_000, 6_700])(
+      'a final failure is told once if an outage of %d ms follows its write',
+      async (ms) => {
+        await stage.startWith(OnClusterSchedule('mail', { attempts: 1, runOn: 'any' }));
+        stage.work = () => Promise.reject(new Error('503'));
+        const seen: string[] = [];
+        for (const node of stage.cluster.nodes)
+          for (const type of ['cronFailed', 'cronInterrupted'] as const)
+            node.get(ClusterEvents).subscribe(type, () => {
+              stage.cluster.engine.isAvailable = seen.push(type) > 1;
+            });
+        stage.cluster.engine.fault = ({ type }) => (type === 'write' ? { delayMs: 20 } : undefined);
+        await stage.add(1, { delay: 200 });
+        await stage.until(() => seen.length > 0);
+        await stage.cluster.advance(ms);
+        stage.cluster.engine.isAvailable = true;
+        await stage.cluster.advance(80_000);
+        expect(seen).toEqual(['cronFailed']);
+      },
+    );
 
   it('a final failure is told once if no node crashes', async () => {
     await stage.startWith(OnClusterSchedule('mail', { attempts: 1 }));
