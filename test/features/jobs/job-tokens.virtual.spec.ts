@@ -53,3 +53,20 @@ it('grows on a node that could join only after a term which the engine has lost'
   await stage.until(() => late.store.ready);
   expect(await runSchedule()).toBeGreaterThan(before);
 });
+
+it('grows on a node that starts after a fail-over, whose replica lists a dead leader as up', async () => {
+  stage.nodes = ['shop@a', 'shop@b', 'shop@c'];
+  await stage.start(() => [[OnClusterSchedule('mail', { runOn: 'any' })]]);
+  const { cluster, leader: dead } = stage;
+  const [other, late] = cluster.nodes.filter((node) => node !== dead);
+  await late!.stop();
+  await cluster.advance(1_000);
+  const failOver = cluster.engine!.cutReplica();
+  await dead.stop();
+  await stage.until(() => other!.isLeader);
+  const before = other!.leadership.token;
+  await other!.stop();
+  failOver();
+  await late!.start();
+  expect(await runSchedule()).toBeGreaterThanOrEqual(before);
+});

@@ -229,6 +229,21 @@ describe('LeaseMachine', () => {
     expect(types(machine.step({ type: 'read', lease, era: 'b' }, at(15_030)))).toEqual(['write']);
   });
 
+  it('names the holder in a record of an earlier era only if it has known that leader (L3)', () => {
+    const readLeaders = (...reads: [LeaseRecord, string][]): unknown[] => {
+      const machine = new LeaseMachine(self, timing, () => 0);
+      return reads.flatMap(([lease, era], count) => {
+        machine.step({ type: 'tick' }, at(count * 5_010));
+        const effects = machine.step({ type: 'read', lease, era }, at(count * 5_010 + 10));
+        return effects.flatMap((effect) => (effect.type === 'leader' ? [effect.leader?.token] : []));
+      });
+    };
+    const [old, next] = [stored(other, 5, '1', { era: 'a' }), stored(other, 6, '2', { era: 'a' })];
+    expect(readLeaders([old, 'b'])).toEqual([]);
+    expect(readLeaders([old, 'a'], [old, 'b'])).toEqual([5]);
+    expect(readLeaders([next, 'a'], [old, 'b'])).toEqual([6, undefined]);
+  });
+
   it('writes the era of its last read, and takes a lease that was released in it at once', () => {
     const machine = new LeaseMachine(self, timing, () => 0);
     machine.step({ type: 'tick' }, at(0));

@@ -47,6 +47,8 @@ export class ObservedLease {
   eagerness: Eagerness = 'normal';
   private seen: Seen | undefined;
   private tokenMax = 0;
+  /** The token of the last record that this node read in the era in which it was written. */
+  private certainToken: number | undefined;
   private leaseMsMax: number;
 
   constructor(
@@ -76,6 +78,7 @@ export class ObservedLease {
     if (lease) {
       if (!isSpent(lease.token)) this.sent(lease.token);
       this.leaseMsMax = Math.max(this.leaseMsMax, lease.durationMs);
+      if (lease.era === era) this.certainToken = lease.token;
     }
     // The will of its holder releases a record without changing its version (G10).
     if (this.seen?.era === era && this.seen?.lease?.isGivenBack === lease?.isGivenBack) {
@@ -152,10 +155,10 @@ export class ObservedLease {
     return lease?.holder && !this.isOurs(lease) ? at + this.waitMs(lease) : undefined;
   }
 
-  /** The other node that leads, as far as known. */
+  /** The other node that leads, as far as known. A record of an earlier era may name a leader whose successor it has lost. */
   leader({ mono }: Instant): LeaseLeader | null {
     const { holder, token = 0 } = this.lease ?? {};
-    if (!holder || mono >= (this.ledUntil() ?? 0)) return null;
+    if (!holder || token !== this.certainToken || mono >= (this.ledUntil() ?? 0)) return null;
     return { ...holder, token: Number.isFinite(token) ? token : 0 };
   }
 
