@@ -5,6 +5,7 @@ import {
   ClusterLeadership,
   ClusterLocks,
   LeaderOnly,
+  OnStoreWritten,
   type ClusterOptions,
 } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
@@ -140,6 +141,31 @@ describe.each(['mesh', 'engine'] as const)('on the %s', (backend) => {
       expect([leaderOf(), new Set(runs)]).toEqual([first, new Set([other])]);
       await cluster.advance(3_000);
       expect(leaderOf()).toBe(other);
+    });
+
+    it('yields between two calls of a listener that gets frequent events', async () => {
+      const shipped = new Set<string>();
+      const calls: (() => void)[] = [];
+      @Injectable()
+      class Shipments {
+        @OnStoreWritten('order-*')
+        @LeaderOnly()
+        async ship({ key }: { key: string }): Promise<void> {
+          await new Promise<void>((resolve) => calls.push(resolve));
+          shipped.add(key);
+        }
+      }
+      await start(['a', 'b'], () => [Shipments]);
+      const { startOther } = await leadWhileStarting();
+      const other = cluster.node(leaderOf() === 'a' ? 'b' : 'a');
+      await startOther();
+      for (let order = 0; order < 6; order++) {
+        await cluster.finish(other.store.set(`order-${order}`, order));
+        await cluster.advance(500);
+        for (const end of calls.splice(0)) end();
+        await cluster.advance(500);
+      }
+      expect([leaderOf(), shipped.size]).toEqual([other.name, 6]);
     });
 
     it('aborts leader work without an end after an hour, and warns of that (long)', async () => {

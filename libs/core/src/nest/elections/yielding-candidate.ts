@@ -37,7 +37,7 @@ const CALLS_MS = 10_000;
 interface Overstay {
   /** Monotonic time since which this node leads beside a started candidate. */
   since: number | undefined;
-  /** Monotonic time at which its leader work was last seen. A hook may do such work in several steps. */
+  /** Monotonic time at which its own leader work was last seen. A hook may do that in several steps, but events may never pause. */
   workedAt: number;
   patienceMs: number;
 }
@@ -139,7 +139,7 @@ export class YieldingCandidate {
     if (started === undefined || !election.hasLease) return void (overstay.since = undefined);
     const now = this.runtime.mono();
     overstay.since ??= now;
-    if (election.isWorking) overstay.workedAt = now;
+    if (election.hasOwnWork) overstay.workedAt = now;
     // Frequent ticks leave no long pause, so a leader that lacks methods takes any moment without work.
     const quietAt = this.isIdle ? Math.max(overstay.since, overstay.workedAt) : overstay.since;
     const isQuiet = !election.isWorking && now >= quietAt + overstay.patienceMs;

@@ -14,6 +14,9 @@ export interface LeaderWork {
   readonly signal: AbortSignal;
 }
 
+/** A client or a listener makes a `call`, and a job makes a `run`. */
+export type WorkKind = 'work' | 'call' | 'run';
+
 /** A running handler of the start or of the end of a term. */
 export interface TermHandler {
   readonly label: string;
@@ -26,6 +29,8 @@ export class LeaderTerm {
   /** A renewal is overdue, or the term is over. Its work was aborted. */
   private isAborted = false;
   private readonly running = new TransientMap<LeaderWork, AbortController>();
+  /** The running calls of clients and listeners, and the work inside them. */
+  private readonly served = new Set<LeaderWork>();
   /** The running handlers of the start and of the end of this term. */
   readonly handlers = new Set<TermHandler>();
   /** The running work that only the lease keeps from overlapping with that of the next leader. */
@@ -77,6 +82,11 @@ export class LeaderTerm {
     return this.running.size > 0;
   }
 
+  /** Work runs that the application has begun by itself, and not for a client or an event. */
+  get hasOwnWork(): boolean {
+    return this.running.size > this.served.size;
+  }
+
   /** Keeps the lease until `endHandler`. A slow handler may get its event after the lease has ended. */
   beginHandler(handler: TermHandler): void {
     if (!this.settled) this.handlers.add(handler);
@@ -88,16 +98,20 @@ export class LeaderTerm {
     else this.reviewRenewals();
   }
 
-  begin(needsRenewals: boolean): LeaderWork {
+  /** `outer` is the work that starts this piece. */
+  begin(kind: WorkKind, outer: LeaderWork | undefined): LeaderWork {
     const controller = new AbortController();
     const work = new LeasedWork(this.token, controller, () => this.review());
     this.running.set(work, controller);
-    if (needsRenewals) this.guarded.add(work);
+    // The record of a job keeps its runs apart, so the other jobs need not wait for one.
+    if (kind !== 'run') this.guarded.add(work);
+    if (kind === 'call' || (outer && this.served.has(outer))) this.served.add(work);
     return work;
   }
 
   finish(work: LeaderWork): void {
     this.running.delete(work);
+    this.served.delete(work);
     this.settle();
     if (this.guarded.delete(work)) this.reviewRenewals();
   }

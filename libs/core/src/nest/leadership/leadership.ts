@@ -20,7 +20,7 @@ import { LoopBudget } from '../loop-budget.js';
 import { currentWork, endFence, noteSignalUse, runWork, takeTick, type Fence } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
-import { LeaderTerm, UnsettledTerms } from './leader-term.js';
+import { LeaderTerm, UnsettledTerms, type WorkKind } from './leader-term.js';
 import { CLEAN_UP_MS, TermReports } from './term-reports.js';
 import type { ListenerCall } from '../events/cluster-events.js';
 import { TextLogger } from '../text-logger.js';
@@ -247,6 +247,11 @@ export abstract class Leadership {
     return this.unsettled.hasCalledWork;
   }
 
+  /** @internal That work is not only for clients and listeners. */
+  get hasOwnWork(): boolean {
+    return this.term?.hasOwnWork === true;
+  }
+
   /** @internal A change of the leader would restart the run of a job, or has just interrupted one (C14). */
   get hasJobRun(): boolean {
     return [...this.jobs].some(({ hasRun }) => hasRun);
@@ -255,15 +260,14 @@ export abstract class Leadership {
   /** @internal Like `runAsLeader`, but returns the function's own result, error or promise. A `run` of a job gets the signal of the whole term. */
   attempt<Result>(
     work: (signal: AbortSignal, token: number) => Result,
-    kind: 'work' | 'call' | 'run' = 'work',
+    kind: WorkKind = 'work',
   ): LeaderAttempt<Result> {
     const isCall = kind === 'call';
     const { provider, term } = this;
     if (term === undefined || term.isClosed || !this.isLeader()) return { isDone: false };
     // Checked last: the held lease must belong to this token.
     if (provider?.token() !== term.token) return { isDone: false };
-    // The record of a job keeps its runs apart, so the other jobs need not wait for one.
-    const piece = term.begin(kind !== 'run');
+    const piece = term.begin(kind, currentWork(this));
     // The method of a job is fenced only if it is leader-only itself.
     const fence = kind === 'run' ? undefined : this.createFence(piece.token, takeTick());
     if (isCall) this.calls++;
