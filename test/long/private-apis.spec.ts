@@ -74,7 +74,7 @@ it.each(rows)(
   'a test fails without $name in $file',
   ({ name, use, file, spec, title }) => {
     // A patch under another name has no effect, while the original still works.
-    const pattern = new RegExp(`\\b${name}\\b${use === 'patched' ? '(?= = )' : ''}`, 'g');
+    const pattern = new RegExp(`\\b${name}\\b${use === 'patched' ? "(?= = |')" : ''}`, 'g');
     const compiled = file.replace('/src/', '/dist/').replace(/\.ts$/, '.js');
     const paths = [file, compiled].map((path) => join(copy, path)).filter((path) => existsSync(path));
     const texts = new Map(paths.map((path) => [path, readFileSync(path, 'utf8')]));

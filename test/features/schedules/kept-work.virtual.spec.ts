@@ -128,7 +128,15 @@ describe('an engine', () => {
     },
   );
 
-  it('with a long outage repeats such a run also on a runtime that hides combined signals', async () => {
+  it('with a long outage repeats no run that takes its signal and never looks at it', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await begin(({ signal: _ }) => sleep(11_000));
+    await interruptEngine(12_000);
+    await stage.cluster.advance(60_000);
+    expect(stage.ticks).toHaveLength(1);
+  });
+
+  it('with a long outage repeats a run with a combined signal on a runtime that hides those', async () => {
     const listSymbols = Object.getOwnPropertySymbols;
     await stage.startWith(OnClusterSchedule('mail'));
     const mailed = await beginMailing('combined');

@@ -204,6 +204,34 @@ describeRedis('Redis in operation', () => {
     expect(isPaused ? lost.join() : await ask(primary.port, 'ROLE')).toMatch(isPaused ? /^0,0$/ : /^master/);
   });
 
+  it('leaves the former primary although the sentinel is not yet connected to the new one', async () => {
+    const primary = await serve();
+    const replica = await serve('--replicaof', '127.0.0.1', String(primary.port));
+    await says(replica, 'master_link_status:up', 'INFO');
+    const sentinel = scope.own(await startSentinel(primary));
+    const proxy = scope.own(await ServiceAddress.start(sentinel.port));
+    const client = createSentinel({ name: 'main', sentinelRootNodes: [at(proxy)], nodeClientOptions: LOGIN });
+    const node = await start(client);
+    await works(node);
+    // A real sentinel is in that state only for a moment, which a client may or may not meet.
+    let maskedUntil = Infinity;
+    proxy.rewrite = (bytes) => {
+      const text = bytes.toString('latin1');
+      const masked = text.replace('flags\r\n$6\r\nmaster', () => 'flags\r\n$19\r\nmaster,disconnected');
+      if (masked === text || !text.includes(`\n${replica.port}\r`)) return bytes;
+      maskedUntil = Math.min(maskedUntil, performance.now() + 3_000);
+      return performance.now() < maskedUntil ? Buffer.from(masked, 'latin1') : bytes;
+    };
+    expect(await ask(primary.port, 'ACL', 'SETUSER', 'default', '-slaveof', '-replicaof')).toBe('OK');
+    await says(sentinel, 'OK', 'SENTINEL', 'FAILOVER', 'main');
+    await until('the sentinel has doubted the new primary', () => performance.now() > maskedUntil);
+    await until('a write reaches the new primary', async () => {
+      const key = randomUUID();
+      await node.store.set(key, 1);
+      return (await ask(replica.port, 'HKEYS', 'nest-cluster:{shop-0}:store')).includes(key);
+    });
+  });
+
   it('outlives a sentinel that stops behind a proxy, and hears it again, with ioredis 5', async () => {
     const primary = scope.own(await startRedis());
     const [first, second] = [

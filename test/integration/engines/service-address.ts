@@ -4,6 +4,8 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 export class ServiceAddress {
   /** Numbers of connections: now, at most, and in all. */
   readonly connections = { open: 0, most: 0, all: 0 };
+  /** Changes what the server sends. */
+  rewrite = (bytes: Buffer): Buffer => bytes;
   private readonly sockets = new Set<Socket>();
 
   private constructor(
@@ -56,7 +58,7 @@ export class ServiceAddress {
       [far, near],
     ] as const) {
       this.sockets.add(from);
-      from.on('data', (bytes) => to.write(bytes));
+      from.on('data', (bytes) => to.write(from === far ? this.rewrite(bytes) : bytes));
       from.on('error', () => undefined);
       from.once('close', () => {
         this.sockets.delete(from);
