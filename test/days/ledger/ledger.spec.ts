@@ -219,6 +219,30 @@ it.each([
   },
 );
 
+it.each([
+  ['lostWrites', 'CLUSTER_LOCK_LOST', 10_500],
+  ['a healthy run counts as failed', 'CLUSTER_LOCK_LOST', 12_000],
+  ['a healthy run counts as failed', 'Error', 10_500],
+])('finds %j after %s, if the engine forgets the time from %d ms', (found, errorCode, since) => {
+  const lines: Line[] = [...ran, [11, { ...failed, code: errorCode }], [13, { type: 'forgot', since }]];
+  expect(judge([cut, ...lines])).toEqual([found]);
+});
+
+it.each([
+  [false, 'b', 12],
+  [true, 'b', 9],
+  [true, 'a', 12],
+])('judges a tick as given up early: %s, if the event names %s, and b dies at %d s', (isEarly, node, at) => {
+  const faults = judge([
+    cut,
+    [2, { type: 'launched', name: 'b', isApi: false, ...code }, 2],
+    [10, { ...began, attempt: 4 }],
+    [at, { type: 'exited', how: 'kill' }, 2],
+    [15, { ...interrupted, isRepeated: false, node }],
+  ]);
+  expect(faults.includes('a tick is given up with attempts left')).toBe(isEarly);
+});
+
 it('takes an interrupted run as the one that stands in for a missed tick', () => {
   const lost: Line = [23, { ...interrupted, dueAt: 20_000 }];
   expect(judge([cut, [22, { ...missed, isReplaced: false }], lost])).toEqual([]);
@@ -257,6 +281,20 @@ describe('on a day with chores', () => {
     [['a listener gets a change twice without a cause'], [...seen, ...shipped, step(9, 'shipment')]],
   ])('finds %j', (faults, lines) => {
     expect(judge([step(1, 'task'), ...lines], [], 17)).toEqual(faults);
+  });
+
+  it.each([
+    [false, 'b'],
+    [true, 'c'],
+  ])('judges a second call as causeless: %s, while %s starts after a crash of b', (isCauseless, name) => {
+    const launched = { type: 'launched', isApi: false, ...code } as const;
+    const restart: Line[] = [
+      [-90, { ...launched, name: 'b' }, 2],
+      [-80, { type: 'exited', how: 'kill' }, 2],
+      [2, { ...launched, name }, 3],
+    ];
+    const faults = judge([...restart, step(1, 'task'), ...seen, ...shipped, step(9, 'shipment')], [], 17);
+    expect(faults.includes('a listener gets a change twice without a cause')).toBe(isCauseless);
   });
 });
 
