@@ -41,6 +41,8 @@ export class Conditions {
   lost = 0;
   private readonly cuts: Uint8Array;
   private readonly extraDelays: Float64Array;
+  /** When the last cut of each direction began and ended. One that follows at the same instant continues it. */
+  private readonly cutTimes = new Map<number, { readonly since: number; until: number }>();
   /** Numbers of cut and of slowed connections. Counting them on demand would take too long. */
   private cutCount = 0;
   private slowCount = 0;
@@ -48,6 +50,7 @@ export class Conditions {
   constructor(
     private readonly hosts: number,
     private readonly random: Random,
+    private readonly readTime: () => number,
   ) {
     this.cuts = new Uint8Array(hosts * hosts);
     this.extraDelays = new Float64Array(hosts * hosts);
@@ -58,6 +61,14 @@ export class Conditions {
     const way = from * this.hosts + to;
     this.cutCount += Number(cut) - (this.cuts[way] ?? 0);
     this.cuts[way] = cut ? 1 : 0;
+    const [now, last] = [this.readTime(), this.cutTimes.get(way)];
+    if (cut) this.cutTimes.set(way, { since: last && last.until >= now ? last.since : now, until: Infinity });
+    else if (last) last.until = Math.min(last.until, now);
+  }
+
+  /** Since when one direction has been cut without a break. */
+  findCutStart(from: number, to: number): number {
+    return this.cutTimes.get(from * this.hosts + to)?.since ?? Infinity;
   }
 
   isCut(from: number, to: number): boolean {
@@ -79,6 +90,7 @@ export class Conditions {
   clear(): void {
     this.cutAnswer = undefined;
     this.cuts.fill(0);
+    for (const times of this.cutTimes.values()) times.until = Math.min(times.until, this.readTime());
     this.extraDelays.fill(0);
     this.cutCount = 0;
     this.slowCount = 0;

@@ -78,7 +78,11 @@ export class World {
         }),
     );
     this.contactPoints = this.hosts.map(({ index }) => addressOf(index));
-    this.conditions = new Conditions(this.hosts.length, seededRandom(random() * 2 ** 32));
+    this.conditions = new Conditions(
+      this.hosts.length,
+      seededRandom(random() * 2 ** 32),
+      () => this.scheduler.now,
+    );
     this.conditions.quality = settings.network;
     this.network = new Network(scheduler, this.conditions);
     this.processContext = {

@@ -27,9 +27,12 @@ export function watchTickRights(platform: Platform, isAllowed: typeof mayStandIn
     const leader = platform.nodes.find((node) => node.leads() && node.isReady);
     const rivals = leader ? platform.nodes.filter((node) => isRival(node, leader)) : [];
     rivalSince = new Map(rivals.map((node) => [node, rivalSince.get(node) ?? now]));
-    for (const [{ name }, since] of rivalSince)
-      if (now > since + NOTICED_MS)
+    for (const [{ name, process }, since] of rivalSince) {
+      // A cut may end and begin again between two polls, and the nodes must then notice it anew.
+      const cutAt = leader ? world.conditions.findCutStart(process.host.index, leader.process.host.index) : 0;
+      if (now > Math.max(since, cutAt) + NOTICED_MS)
         world.violate('C9', `${name} may start ticks, although ${leader?.name} leads behind a cut`);
+    }
     world.scheduler.in(POLL_MS, poll);
   }
 
