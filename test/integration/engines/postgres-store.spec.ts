@@ -321,7 +321,10 @@ describePostgres('PostgreSQL', () => {
       const { changes, end } = follow(engine, (await listOf(engine)).revision);
       await put(engine, 'own', 'ä\0');
       await put(other, 'other', 'ö\0');
-      await until('both changes are reported', () => changes.length === 2);
+      // The empty write that chooses the secret of a new cluster may be reported too, as a revision without a key.
+      const listKeys = () => changes.map(({ key }) => key).filter(Boolean);
+      await until('both changes are reported', () => listKeys().includes('other'));
+      expect(listKeys()).toEqual(['own', 'other']);
       expect((await listOf(engine)).entries).toEqual(
         new Map([
           ['own', 'ä\0'],
