@@ -4,7 +4,7 @@ import { ClusterCrons, type CronStatus } from '@nest-cluster/core';
 import { findCronState, JobStatus } from '@nest-cluster/core/internal';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, pathOf, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { nameOf } from '../http/input.js';
+import { flagOf, nameOf } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { badRequest, notFound } from '../http/problem.js';
 import { maySeeValues } from '../http/request-access.js';
@@ -67,6 +67,8 @@ export class CronsController {
   @OpenTo('readers')
   @Operation(cronOperations.list)
   list(@Req() request: HttpRequest, @Res() response: HttpResponse): void {
+    // Both values list all jobs, but the document allows no other.
+    flagOf(request, 'all');
     answer(
       response,
       200,
