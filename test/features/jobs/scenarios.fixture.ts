@@ -141,7 +141,7 @@ export const SCENARIOS = {
       const unblock = await blockRun(trial);
       await stage.cluster.advance(draw(45_000, 60_000));
       unblock();
-      await stage.until(() => stage.crons.list()[0]?.last);
+      await stage.until(() => stage.ticks.length > 1 || stage.crons.list()[0]?.last);
       check(stage.ticks.length === 1, `the run began on ${listNodes(stage)}`);
     },
   },
@@ -270,10 +270,12 @@ export const SCENARIOS = {
         stage.warnings('CLUSTER_JOB_BLOCKED').join().includes("formerNames: ['Jobs.run']"),
         'no warning says what to declare',
       );
-      await stage.cluster.skip(500_000);
+      // After a restart, only the record knows since when the job owes its ticks.
+      await deploy(trial, methods, ['shop@c']);
+      await stage.cluster.skip(650_000);
       await stage.cluster.advance(15_000);
       const count = stage.ticks.filter((tick) => tick.job === 'Other.run').length;
-      check(count >= 10, `only ${count} of its ticks have run`);
+      check(count >= 12, `only ${count} of its ticks have run`);
     },
   },
   'a backlog under a rate limit': {
