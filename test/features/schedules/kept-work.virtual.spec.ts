@@ -130,7 +130,7 @@ describe('an engine', () => {
 
   it('with a long outage repeats no run that takes its signal and never looks at it', async () => {
     await stage.startWith(OnClusterSchedule('mail'));
-    await begin(({ signal: _ }) => sleep(11_000));
+    await begin(({ signal }) => sleep(11_000).then(() => signal));
     await interruptEngine(12_000);
     await stage.cluster.advance(60_000);
     expect(stage.ticks).toHaveLength(1);
