@@ -1,4 +1,5 @@
 /** N15: the calls of a node that has just joined. */
+import { text } from 'node:stream/consumers';
 import { Injectable } from '@nestjs/common';
 import {
   Cluster,
@@ -14,6 +15,7 @@ import {
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { PeerWait } from '@nest-cluster/core/internal';
 import { itOnMesh } from '../../support/backend.js';
+import { sourceOf } from '../../support/backup-sample.js';
 
 type Call = (replica: Replica) => unknown;
 let calls: { readonly init?: Call; readonly bootstrap?: Call } = {};
@@ -120,6 +122,20 @@ itOnMesh('N15: a mutant whose requests do not wait dies', async () => {
   await expect(checkCallsOfHook().finally(() => mutant.mockRestore())).rejects.toHaveProperty(
     'matcherResult',
   );
+});
+
+it('N15: an export of a bootstrap hook waits for the store', async () => {
+  const bootstrap = ({ store }: Replica) => text(store.export());
+  expect(await restartWith({ bootstrap })).toContain('"limit"');
+});
+
+it('N15: an import of a bootstrap hook waits for the store, and keeps what it has', async () => {
+  const { store } = cluster.node('node-1');
+  await cluster.finish(store.set('seed', 1));
+  const source = sourceOf(await cluster.finish(text(store.export())));
+  await cluster.finish(store.delete('seed'));
+  const result = await restartWith({ bootstrap: (replica) => replica.store.import(source) });
+  expect(result).toMatchObject({ written: 1, kept: 1 });
 });
 
 it('N15: a request that waits has the body of the moment of its call', async () => {

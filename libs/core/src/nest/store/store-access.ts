@@ -110,6 +110,11 @@ export class StoreAccess {
     return call();
   }
 
+  /** Resolves at once, unless this node joins. Then it waits like a deferred call (N15). */
+  async outlastJoin(): Promise<void> {
+    if (this.mustDefer) await this.defer(async () => undefined);
+  }
+
   private outlastStep(): Promise<void> | undefined {
     return this.clock.checkForStep() ? new Promise((resolve) => this.clock.whenKnown(resolve)) : undefined;
   }

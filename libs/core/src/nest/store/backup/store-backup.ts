@@ -108,6 +108,7 @@ export class StoreBackup {
       this.transient.coversKey(prefix),
     );
     const isOwnCopy = flagOption('ownCopy', options.ownCopy, false);
+    await this.access.outlastJoin();
     const { running } = this.node;
     await (isOwnCopy ? this.tryToCatchUp() : this.catchUp());
     const keys = await this.entries.keys(
@@ -239,6 +240,7 @@ export class StoreBackup {
   private async verify(request: ImportRequest): Promise<Plan> {
     const { existing, includeTransient } = request;
     this.decisions.check(true, true);
+    await this.access.outlastJoin();
     await this.tryToCatchUp();
     const room = await this.entries.room();
     const checkJob = this.jobs.checker(existing);
