@@ -27,6 +27,11 @@ const CORES = availableParallelism();
  * time for as long as they last. With more of them than cores, the tier gets slower, and nodes miss their leases.
  */
 const WORKERS = { quick: CORES, virtual: CORES, system: CORES + 2, timing: 1, long: CORES };
+/**
+ * Each quick spec loads Nest anew, and a small young generation copies those modules again and again. The other tiers keep the default,
+ * because they measure memory, and their processes inherit these flags.
+ */
+const FLAGS = { quick: ['--min-semi-space-size=64', '--max-semi-space-size=64'] };
 const SLOWEST = 20;
 const FAILURE_LINES = 12;
 const NOTHING = { passed: 0, failed: 0, failures: [], skipped: [], files: [] };
@@ -34,6 +39,8 @@ const NOTHING = { passed: 0, failed: 0, failures: [], skipped: [], files: [] };
 const root = fileURLToPath(new URL('..', import.meta.url));
 const jest = join(root, 'node_modules/jest/bin/jest.js');
 const [tier, ...own] = process.argv.slice(2);
+// With further arguments, the specs may be of any tier.
+const flags = (own.length === 0 && FLAGS[tier]) || [];
 // TEST_SHARD=2/3 runs the second of three shards, so that several machines can share a tier.
 const [shard, shards] = (process.env.TEST_SHARD ?? '1/1').split('/').map(Number);
 // The release gate names the runs that it still needs, and the file that collects their results.
@@ -47,7 +54,7 @@ const pathOf = (file) => relative(root, file).split(sep).join('/');
 /** Runs the tests whose names match the pattern. The others do not count as skipped. */
 async function runJest(args, names = /(?:)/, env = {}) {
   const file = join(mkdtempSync(join(reports, 'run-')), 'report.json');
-  const child = spawn(process.execPath, [jest, ...args, '--json', `--outputFile=${file}`], {
+  const child = spawn(process.execPath, [...flags, jest, ...args, '--json', `--outputFile=${file}`], {
     cwd: root,
     env: { ...process.env, ...env },
     stdio: ['inherit', 'ignore', 'inherit'],
