@@ -143,6 +143,32 @@ describe.each(['mesh', 'engine'] as const)('on the %s', (backend) => {
       expect(leaderOf()).toBe(other);
     });
 
+    it('keeps leading between two steps of a migration whose method forwards its calls', async () => {
+      let endStep = (): void => undefined;
+      const migrations = new Map<ClusterLeadership, Migration>();
+      @Injectable()
+      class Migration {
+        constructor(leadership: ClusterLeadership) {
+          migrations.set(leadership, this);
+        }
+
+        @LeaderOnly({ forward: true })
+        async takeStep(): Promise<void> {
+          await new Promise<void>((resolve) => (endStep = resolve));
+        }
+      }
+      await start(['a', 'b'], () => [Migration]);
+      const { startOther } = await leadWhileStarting();
+      const first = leaderOf() ?? '';
+      await startOther();
+      const step = migrations.get(leaderships.get(first)!)!.takeStep();
+      await cluster.advance(4_000);
+      endStep();
+      await step;
+      await cluster.advance(1_000);
+      expect(leaderOf()).toBe(first);
+    });
+
     it('yields between two calls of a listener that gets frequent events', async () => {
       const shipped = new Set<string>();
       const calls: (() => void)[] = [];

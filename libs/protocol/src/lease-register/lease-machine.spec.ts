@@ -242,6 +242,8 @@ describe('LeaseMachine', () => {
     expect(readLeaders([old, 'b'])).toEqual([]);
     expect(readLeaders([old, 'a'], [old, 'b'])).toEqual([5]);
     expect(readLeaders([next, 'a'], [old, 'b'])).toEqual([6, undefined]);
+    // This register reports an era, and stores none.
+    expect(readLeaders([stored(other, 5, '1'), 'a'])).toEqual([5]);
   });
 
   it('writes the era of its last read, and takes a lease that was released in it at once', () => {

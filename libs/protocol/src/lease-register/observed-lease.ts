@@ -78,7 +78,8 @@ export class ObservedLease {
     if (lease) {
       if (!isSpent(lease.token)) this.sent(lease.token);
       this.leaseMsMax = Math.max(this.leaseMsMax, lease.durationMs);
-      if (lease.era === era) this.certainToken = lease.token;
+      // A custom register may report an era without storing it.
+      if ((lease.era ?? era) === era) this.certainToken = lease.token;
     }
     // The will of its holder releases a record without changing its version (G10).
     if (this.seen?.era === era && this.seen?.lease?.isGivenBack === lease?.isGivenBack) {

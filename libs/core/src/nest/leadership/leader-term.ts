@@ -14,8 +14,8 @@ export interface LeaderWork {
   readonly signal: AbortSignal;
 }
 
-/** A client or a listener makes a `call`, and a job makes a `run`. */
-export type WorkKind = 'work' | 'call' | 'run';
+/** A client makes a `call`, a listener handles an `event`, and a job makes a `run`. */
+export type WorkKind = 'work' | 'call' | 'event' | 'run';
 
 /** A running handler of the start or of the end of a term. */
 export interface TermHandler {
@@ -29,8 +29,8 @@ export class LeaderTerm {
   /** A renewal is overdue, or the term is over. Its work was aborted. */
   private isAborted = false;
   private readonly running = new TransientMap<LeaderWork, AbortController>();
-  /** The running calls of clients and listeners, and the work inside them. */
-  private readonly served = new Set<LeaderWork>();
+  /** The running calls of listeners, and the work inside them. */
+  private readonly ofEvents = new Set<LeaderWork>();
   /** The running handlers of the start and of the end of this term. */
   readonly handlers = new Set<TermHandler>();
   /** The running work that only the lease keeps from overlapping with that of the next leader. */
@@ -82,9 +82,9 @@ export class LeaderTerm {
     return this.running.size > 0;
   }
 
-  /** Work runs that the application has begun by itself, and not for a client or an event. */
+  /** Work runs that no event has caused, so a bootstrap hook may wait for it. */
   get hasOwnWork(): boolean {
-    return this.running.size > this.served.size;
+    return this.running.size > this.ofEvents.size;
   }
 
   /** Keeps the lease until `endHandler`. A slow handler may get its event after the lease has ended. */
@@ -105,13 +105,13 @@ export class LeaderTerm {
     this.running.set(work, controller);
     // The record of a job keeps its runs apart, so the other jobs need not wait for one.
     if (kind !== 'run') this.guarded.add(work);
-    if (kind === 'call' || (outer && this.served.has(outer))) this.served.add(work);
+    if (kind === 'event' || (outer && this.ofEvents.has(outer))) this.ofEvents.add(work);
     return work;
   }
 
   finish(work: LeaderWork): void {
     this.running.delete(work);
-    this.served.delete(work);
+    this.ofEvents.delete(work);
     this.settle();
     if (this.guarded.delete(work)) this.reviewRenewals();
   }

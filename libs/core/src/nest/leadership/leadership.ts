@@ -247,7 +247,7 @@ export abstract class Leadership {
     return this.unsettled.hasCalledWork;
   }
 
-  /** @internal That work is not only for clients and listeners. */
+  /** @internal That work is not only that of listeners. */
   get hasOwnWork(): boolean {
     return this.term?.hasOwnWork === true;
   }
@@ -262,7 +262,7 @@ export abstract class Leadership {
     work: (signal: AbortSignal, token: number) => Result,
     kind: WorkKind = 'work',
   ): LeaderAttempt<Result> {
-    const isCall = kind === 'call';
+    const isCall = kind === 'call' || kind === 'event';
     const { provider, term } = this;
     if (term === undefined || term.isClosed || !this.isLeader()) return { isDone: false };
     // Checked last: the held lease must belong to this token.
@@ -309,9 +309,12 @@ export abstract class Leadership {
   }
 
   /** @internal Like `attempt`, for work for which a client waits. A handover lets it finish before it aborts the rest. */
-  serve<Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> {
+  serve<Result>(
+    work: (signal: AbortSignal, token: number) => Result,
+    kind: 'call' | 'event' = 'call',
+  ): LeaderAttempt<Result> {
     if (!this.takesCalls && !currentWork(this)) return { isDone: false };
-    return this.attempt(work, 'call');
+    return this.attempt(work, kind);
   }
 
   /** @internal Leaves new calls to the next leader, and waits for the running ones. Resolves with the rest of the time. */

@@ -222,7 +222,7 @@ export class Listener {
       return endOf(this.handlers[0]?.call(event));
     };
     try {
-      const attempt = inCleanContext(() => this.election.serve(call));
+      const attempt = inCleanContext(() => this.election.serve(call, 'event'));
       if (!attempt.isDone) return false;
       await attempt.result;
       return !(mayStopEarly && term.aborted);
