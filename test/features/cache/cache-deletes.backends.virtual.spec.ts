@@ -13,8 +13,13 @@ beforeEach(async () => {
     nodes: ['a', 'b', 'c'],
     module: (node) => ({ imports: [node] }),
   });
-  if (IS_ENGINE)
-    cluster.engine.fault = ({ part, type }) => ({ delayMs: part === 'store' && type === 'event' ? 200 : 1 });
+  if (!IS_ENGINE) return;
+  // On a server, a write may end with its own event, so that one must arrive before those of the other nodes.
+  let writer: unknown;
+  cluster.engine.fault = ({ part, type }, connection) => {
+    if (part === 'store' && type === 'write') writer = connection;
+    return { delayMs: part === 'store' && type === 'event' && connection !== writer ? 200 : 1 };
+  };
 });
 afterEach(() => cluster.close());
 
