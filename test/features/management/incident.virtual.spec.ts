@@ -152,3 +152,16 @@ it('marks a failed node as replaced once a new one runs', async () => {
   await time.eventually('the successor is up', () => api.cluster.node('successor')?.up);
   expect(await worker()).toMatchObject({ status: 'down', replaced: true });
 });
+
+it('takes no node for a successor that started before the failed one last answered', async () => {
+  await start('first');
+  const connection = engine.connections.at(-1) ?? {};
+  await time.advance(100);
+  await start('second');
+  await time.eventually('the second is up', () => api.cluster.node('second')?.up);
+  await time.advance(1_000);
+  expect(await read('/nodes/first')).toMatchObject({ status: 'up' });
+  Object.assign(connection, { isReachable: false });
+  await time.eventually('the first is down', () => api.cluster.node('first')?.status === 'down');
+  expect(await read('/nodes/first')).toMatchObject({ status: 'down', replaced: false });
+});
