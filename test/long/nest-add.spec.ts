@@ -27,7 +27,7 @@ function createApplication(
   others: readonly string[],
 ): string {
   const tarballs = packInto(workshop, ['protocol', 'core', ...ours]);
-  const options = ['-p', 'npm', '--skip-git', ...(version === '11' ? [] : ['--no-observe'])];
+  const options = ['-p', 'npm', '--skip-git', ...(version === '11' ? [] : ['--no-observe', '--skip-skills'])];
   run(workshop, 'npx', ['--yes', `@nestjs/cli@${version}`, 'new', name, ...options]);
   run(join(workshop, name), 'npm', [...INSTALL, ...others, ...tarballs]);
   return join(workshop, name);

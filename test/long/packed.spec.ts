@@ -30,6 +30,7 @@ function application(major: 11 | 12): string {
     'npm',
     '--skip-git',
     '--skip-install',
+    ...(major === 11 ? [] : ['--skip-skills']),
   ]);
   const peers = [`@nestjs/terminus@${major}`, '@willsoto/nestjs-prometheus', 'prom-client'];
   run(folder, 'npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', ...peers, ...tarballs]);

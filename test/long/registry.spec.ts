@@ -166,8 +166,10 @@ it(
     publishRelease(registry);
 
     const shop = join(workshop, 'shop');
-    const options = ['-p', 'npm', '--skip-git', '--skip-install', '--no-observe'];
+    const options = ['-p', 'npm', '--skip-git', '--skip-install', '--skip-skills', '--no-observe'];
     run(workshop, 'npx', ['--yes', '@nestjs/cli@12', 'new', 'shop', ...options], node24);
+    // The application is never linted, and a new release of its linter may need a peer that is not out yet.
+    run(shop, 'npm', ['pkg', 'delete', 'devDependencies.oxlint', 'devDependencies.oxlint-tsgolint'], node24);
     writeFileSync(join(shop, '.npmrc'), `@nest-cluster:registry=${registry}\n`);
     run(shop, 'npm', ['install', 'pg', '@nestjs/terminus', '@sentry/node'], node24);
     run(shop, 'npx', ['nest', 'add', '@nest-cluster/core'], node24);
