@@ -9,9 +9,10 @@ const NEST = ['@nestjs/common@11', '@nestjs/core@11', 'reflect-metadata', 'rxjs'
 const FILES = {
   'loading.test.js': `
     const core = require('@nest-cluster/core');
-    it('loads two entry points, their joined files, and the one that finds the worker', () => {
+    it('loads two entry points, their joined files, and the two that are written as CommonJS', () => {
       const files = Object.keys(require.cache).filter((file) => file.includes('@nest-cluster'));
-      expect(files).toHaveLength(5);
+      const names = files.map((file) => require('node:path').basename(file)).sort();
+      expect(names).toEqual(['bundled-storages.cjs', 'index.js', 'index.js', 'joined.js', 'joined.js', 'worker-location.cjs']);
     });
     it('shares the classes of its entry points, and keeps their names', () => {
       const entries = [core, require('@nest-cluster/core/internal'), require('@nest-cluster/core/engine')];
