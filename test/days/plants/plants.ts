@@ -246,7 +246,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a lease expires during the work after stepDown()': {
     file: `${NEST}/leadership/leader-term.ts`,
-    from: 'if (needsRenewals',
+    from: "if (kind !== 'run'",
     to: '$& && !PLANTED',
     fault: 'before the work of the last one',
     seed: 37,
