@@ -314,7 +314,9 @@ export class JobRun {
 
 /** Nothing public shows that `AbortSignal.any()` has combined a signal. */
 function isCombined(signal: AbortSignal): boolean {
-  return Object.getOwnPropertySymbols(signal).some((key) => key.description === 'kDependantSignals');
+  return Object.getOwnPropertySymbols(signal).some(
+    (key) => key.description === 'kDependantSignals' && Reflect.get(signal, key) !== undefined,
+  );
 }
 
 /** Bun does, and so may a later Node. A repeated run is then better than one that has stopped early and counts as done. */
