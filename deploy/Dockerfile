@@ -2,7 +2,7 @@
 #   docker build -f deploy/Dockerfile -t nest-cluster-demo .
 # For an application of your own, keep the last stage and replace what is copied into it.
 
-FROM node:22-alpine AS build
+FROM node:26-alpine AS build
 WORKDIR /app
 COPY . .
 RUN npm ci --include=dev --ignore-scripts \
@@ -10,7 +10,7 @@ RUN npm ci --include=dev --ignore-scripts \
  && node node_modules/typescript-7/bin/tsc -b apps/demo libs/disk libs/kubernetes libs/management/src/page/client
 
 # Only what the application needs to run, without scripts of packages.
-FROM node:22-alpine AS packages
+FROM node:26-alpine AS packages
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 COPY libs/ libs/
@@ -21,7 +21,7 @@ RUN find libs -mindepth 2 -maxdepth 2 ! -name package.json -exec rm -rf {} + \
  && find node_modules -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.d.mts' -o -name '*.d.cts' -o -name '*.md' \) -delete
 
 # A disk uses the SQLite that Node has from 22.13 on.
-FROM node:22-alpine
+FROM node:26-alpine
 ENV NODE_ENV=production
 WORKDIR /app
 COPY --from=packages /app/ ./

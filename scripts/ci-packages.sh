@@ -1,14 +1,6 @@
 #!/usr/bin/env bash
-# Installs the programs that the tests need and that are not there yet: Node 24, Debian packages, a Kubernetes API server, and NATS.
+# Installs the programs that the tests need and that are not there yet: Debian packages, a Kubernetes API server, and NATS.
 set -euo pipefail
-
-# Only the speed of the generated days depends on it. They may start meanwhile, so the folder gets its name when it is complete.
-fast=/usr/local/node-24
-if [ ! -x "$fast/bin/node" ]; then
-  npm install --silent --no-bin-links --prefix "$fast.draft" "runtime@npm:node-linux-$(node -p process.arch)@24" &&
-    mv "$fast.draft/node_modules/runtime" "$fast" || echo "Node 24 was not installed: the days take longer"
-  rm -rf "$fast.draft"
-fi
 
 declare -A package_of=(
   [chromium-headless-shell]=chromium-headless-shell

@@ -6,7 +6,7 @@ import { join, relative, resolve } from 'node:path';
 const FOR_NODE = {
   bundle: true,
   platform: 'node',
-  target: 'node20.19',
+  target: 'node26',
   packages: 'external',
   metafile: true,
   logLevel: 'warning',

@@ -5,9 +5,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installAll } from './install.mjs';
 
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < 20 || (major === 20 && minor < 19) || (major === 22 && minor < 12) || major === 21) {
-  console.error(`Node ${process.versions.node} is too old: Node 20.19, 22.12 or newer is needed.`);
+if (parseInt(process.versions.node) < 26) {
+  console.error(`Node ${process.versions.node} is too old: Node 26 or newer is needed.`);
   process.exit(1);
 }
 

@@ -6,7 +6,6 @@ import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { fileURLToPath } from 'node:url';
 import { ENGINE_NAMES, startEngine } from './engines.mjs';
-import { prepareSqlite } from './sqlite.mjs';
 
 const GRACE_MS = 10_000;
 const PROBE_MS = 200;
@@ -27,7 +26,6 @@ let linesSinceFooter = 0;
 
 // The ports are held until the nodes start, so that the engine gets none of them.
 const holders = await holdPorts();
-if (disk && !prepareSqlite()) process.exit(1);
 if (disk) console.log(`The nodes keep their data in ${data}. Delete it to start empty.`);
 const token = process.env.CLUSTER_MANAGEMENT_TOKEN ?? randomBytes(16).toString('hex');
 // A unique secret and name per run, so several demos on one network stay separate.

@@ -2,7 +2,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { hasSqlite } from './sqlite.mjs';
 
 const POSTGRES = '/usr/lib/postgresql';
 const FOLDERS = [
@@ -29,7 +28,6 @@ const PROBES = {
   Linux: () => process.platform === 'linux',
   root: () => process.getuid?.() === 0 && works('unshare', '-n', 'true'),
   namespaces: () => works('unshare', process.getuid?.() === 0 ? '-m' : '-rm', 'true'),
-  SQLite: hasSqlite,
   'the git history': () => works('git', 'cat-file', '-e', Object.values(RELEASES).at(-1) ?? ''),
   'a package registry': () => works('npm', 'view', 'rxjs', 'name', '--prefer-online', '--fetch-retries=0'),
 };
@@ -46,17 +44,14 @@ const NEEDS = {
   'test/browser/own-node': ['nginx'],
   'test/chaos/chaos': ['root', 'ip', 'nft', 'initdb', 'redis-server'],
   'test/cluster/demo-strategies': ['Linux', 'namespaces', 'nsd'],
-  'test/cluster/deploy': ['SQLite'],
-  'test/cluster/disk': ['SQLite'],
   'test/cluster/disk-full': ['root'],
   'test/cluster/engine-faults': ['Linux', 'the git history', 'tar', 'initdb', 'redis-server'],
   'test/cluster/host-names': ['Linux', 'namespaces'],
   'test/cluster/local-users': ['Linux', 'namespaces'],
   'test/cluster/released-engines': ['the git history', 'tar', 'initdb'],
-  'test/cluster/releases': ['the git history', 'tar', 'SQLite'],
-  'test/cluster/setups': ['Linux', 'SQLite', 'curl', 'initdb', 'nsd'],
-  'test/cluster/start': ['SQLite'],
-  'test/cluster/stored-data': ['tar', 'SQLite', 'etcd', 'initdb', 'nats-server', 'redis-server'],
+  'test/cluster/releases': ['the git history', 'tar'],
+  'test/cluster/setups': ['Linux', 'curl', 'initdb', 'nsd'],
+  'test/cluster/stored-data': ['tar', 'etcd', 'initdb', 'nats-server', 'redis-server'],
   'test/docs/deployment': ['nsd'],
   'test/docs/runbooks.system': ['jq'],
   'test/features/module/private-apis.long': ['a package registry', 'initdb', 'nats-server'],
@@ -79,7 +74,7 @@ const NEEDS = {
   'test/long/days': ['the git history', 'tar'],
   'test/long/days-on-servers': ['Linux', 'initdb', 'redis-server'],
   'test/long/deploys': ['root', 'ip', 'nft', 'redis-server'],
-  'test/long/disk': ['SQLite', 'a package registry'],
+  'test/long/disk': ['a package registry'],
   'test/long/from-bull': ['a package registry', 'initdb', 'redis-server'],
   'test/long/fuzz': ['Linux'],
   'test/long/getting-started': ['a package registry', 'initdb'],

@@ -7,7 +7,6 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundlePrograms } from './bundle-programs.mjs';
-import { prepareSqlite } from './sqlite.mjs';
 import { packTarballs } from './tarballs.mjs';
 import { missingFor } from './test-needs.mjs';
 import {
@@ -205,9 +204,6 @@ function startsManyProcesses(words) {
   }
 }
 
-const needsDisks =
-  own.length > 0 ? own.some((part) => part.includes('disk')) : !['quick', 'virtual'].includes(tier);
-if (needsDisks) prepareSqlite();
 if (own.length === 0 || startsManyProcesses(own)) process.env.PROGRAM_BUNDLES = await bundlePrograms();
 const results = await (own.length > 0 ? runOwn() : runTier());
 reportSeconds(results.flatMap(({ files }) => files.map(({ name, seconds }) => [name, seconds])));

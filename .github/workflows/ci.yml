@@ -19,16 +19,14 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { part: quick, shard: 1/1, node: 20 }
-          - { part: system, shard: 1/2, node: 20 }
-          - { part: system, shard: 2/2, node: 20 }
-          - { part: system, shard: 1/2, node: 24 }
-          - { part: system, shard: 2/2, node: 24 }
+          - { part: quick, shard: 1/1 }
+          - { part: system, shard: 1/2 }
+          - { part: system, shard: 2/2 }
     runs-on: ubuntu-latest
     timeout-minutes: 40
     # The system tests install packages of Debian, and create network namespaces.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v6
@@ -63,7 +61,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       - run: npm ci
       - run: npm run build
       - run: npm run pack

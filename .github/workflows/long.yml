@@ -20,7 +20,7 @@ jobs:
     timeout-minutes: 45
     # The tests install packages of Debian, and create network namespaces.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v6

@@ -12,16 +12,11 @@ permissions:
 
 jobs:
   test:
-    strategy:
-      fail-fast: false
-      # npm leaves out versions that need a later Node.
-      matrix:
-        node-version: [20, 24]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     # The tests install packages of Debian.
     container:
-      image: node:${{ matrix.node-version }}-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v6

@@ -29,7 +29,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       - run: npm ci
       # The runner has Docker, kubectl and kind.
       - if: matrix.setups != 'compose'

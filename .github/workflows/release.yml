@@ -12,11 +12,11 @@ permissions:
 concurrency: release
 
 jobs:
-  # The oldest supported version of each release line.
+  # The oldest supported version, and the newest.
   versions:
     strategy:
       matrix:
-        node-version: ['20.19', '22.12', '24']
+        node-version: ['26.0', '26']
     runs-on: ubuntu-latest
     timeout-minutes: 20
     steps:
@@ -53,7 +53,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           # A cache that other runs can write to has no place in a build that is published.
           package-manager-cache: false
       - run: npm ci

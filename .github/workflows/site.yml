@@ -28,7 +28,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       # Pages serves a project at /<repository>/.
       - run: npm run site -- --base "/${GITHUB_REPOSITORY#*/}/"

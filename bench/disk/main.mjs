@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { prepareSqlite } from '../../scripts/sqlite.mjs';
 import { cellsOf, costsOf } from '../costs/compare.mjs';
 import { canMeasure } from '../costs/systems.mjs';
 import { k, median, micros, ms as showMs } from '../figures.mjs';
@@ -24,7 +23,7 @@ const PEERS = [
 ];
 
 export async function benchDisk(options, row) {
-  if (!canMeasure() || !prepareSqlite()) return;
+  if (!canMeasure()) return;
   const root = mkdtempSync(join(tmpdir(), 'nest-cluster-bench-'));
   const folder = () => mkdtempSync(join(root, 'data-'));
   try {

@@ -84,8 +84,7 @@ function copyPackages(modules: string): void {
   const { dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
     dependencies: object;
   };
-  // Disks need this package on Node 20.
-  for (const name of [...Object.keys(dependencies), 'better-sqlite3'])
+  for (const name of Object.keys(dependencies))
     if (!name.startsWith('@nest-cluster/')) {
       mkdirSync(dirname(join(modules, name)), { recursive: true });
       symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));

@@ -76,7 +76,8 @@ it('continues after an interruption, and passes only when each file has', () => 
       jest: { displayName: 'specs', transform: {} },
     }),
     'scripts/bundle-programs.mjs': 'export const bundlePrograms = () => "";',
-    'scripts/sqlite.mjs': 'export const prepareSqlite = () => {}, hasSqlite = () => false;',
+    'scripts/test-needs.mjs':
+      'export const missingFor = (path) => (path.includes("disk") ? ["a disk"] : []);',
     'libs/core/package.json': '{ "version": "1.0.0" }',
     'test/seconds.json': '{}',
     [QUICK]: `it('runs', () => require('fs').appendFileSync('test-results/runs', 'a')); it.skip('votes (does not apply)', () => {});`,
@@ -97,7 +98,7 @@ it('continues after an interruption, and passes only when each file has', () => 
   const second = commitFiles({ [SLOW]: `it('fails', () => expect(1).toBe(2));`, [disk]: '' });
   expect(runGate('--report')).toEqual(endsWith(1, 'Files: 0 passed, 0 failed, 0 skipped, 5 missing'));
   expect(runGate('--since', first)).toEqual(
-    endsWith(1, `failed ${second} ${SLOW}`, `skipped ${second} ${disk}`, `SKIPPED ${disk} (needs SQLite)`),
+    endsWith(1, `failed ${second} ${SLOW}`, `skipped ${second} ${disk}`, `SKIPPED ${disk} (needs a disk)`),
   );
 
   rmSync(join(folder, disk));

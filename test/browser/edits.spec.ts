@@ -1,6 +1,6 @@
 /** The page changes only what the operator has seen and edited, and its buttons say what they did. */
 import { toJson } from '@nest-cluster/core/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DemoCluster } from '../support/demo-cluster.js';
 import type { DemoNode } from '../support/demo-node.js';
 import { answer, call, fieldOf, PAGE_TOKEN, PageHarness } from '../support/page-harness.js';
@@ -39,7 +39,7 @@ describe('an operator on the page', () => {
   it('edits one field or the time to live of generated values, and another node returns the rest unchanged', async () => {
     const { opened, page, value, press, openKey } = await openStore();
     await page.getByLabel('Acknowledged by').evaluate((menu) => Reflect.set(menu, 'value', 'all'));
-    const samples = fc.sample(fc.array(storedValues, { minLength: 8, maxLength: 8 }), {
+    const samples = await fc.sample(fc.array(storedValues, { minLength: 8, maxLength: 8 }), {
       seed: 1,
       numRuns: 6,
     });

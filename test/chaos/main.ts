@@ -10,7 +10,6 @@ import { missingForNamespaces, Network } from './lab/network.js';
 import { runInNamespace, list } from './run-in-namespace.js';
 
 const HOSTS_MAX = 6;
-const SQLITE = new URL('../../../../scripts/sqlite.mjs', import.meta.url).href;
 /** Environment variable that marks the process in the namespace of the clients. */
 const INSIDE = 'CHAOS_INSIDE';
 
@@ -53,12 +52,8 @@ async function outside(options: Options): Promise<number> {
     console.error(`This needs root, iproute2 and nftables: ${missing}`);
     return 2;
   }
-  if (options.disk) {
-    if (options.scenario ?? options.deploys ?? options.mutant)
-      throw new OptionError('--disk works only with random faults');
-    const { prepareSqlite } = (await import(SQLITE)) as { prepareSqlite: () => boolean };
-    if (!prepareSqlite()) return 2;
-  }
+  if (options.disk && (options.scenario ?? options.deploys ?? options.mutant))
+    throw new OptionError('--disk works only with random faults');
   const name = `ncc${process.pid.toString(36)}`;
   const network = Network.create(name, hostsFor(options));
   process.once('exit', () => network.remove());

@@ -65,8 +65,8 @@ async function filled(): Promise<Disk> {
 }
 
 function execute(sql: string): void {
-  const script = `const Driver = process.getBuiltinModule('node:sqlite')?.DatabaseSync ?? require('better-sqlite3');
-    const database = new Driver(process.argv[1]); database.exec(process.argv[2]); database.close();`;
+  const script = `const { DatabaseSync } = require('node:sqlite');
+    const database = new DatabaseSync(process.argv[1]); database.exec(process.argv[2]); database.close();`;
   execFileSync(process.execPath, ['--no-warnings', '-e', script, at('0/data-1.db'), sql]);
 }
 

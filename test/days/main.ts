@@ -84,7 +84,7 @@ async function liveDays(seeds: readonly number[]): Promise<void> {
   const met = new Map(Object.keys(RARE_EVENTS).map((event) => [event, 0]));
   let [days, failed, livedMs] = [0, 0, 0];
   for (const seed of seeds) {
-    const journal = await liveDay(drawStory(seed));
+    const journal = await liveDay(await drawStory(seed));
     const findings = judgeDay(journal);
     for (const { fault, excuse } of findings) {
       const kind = excuse ? `excused as ${excuse}` : fault;

@@ -1,4 +1,4 @@
-/** Version 2 of the Kubernetes client, installed by the override of the package's README, on Node 24 and a real API server. */
+/** Version 2 of the Kubernetes client on a real API server. */
 import { fork } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,9 +18,7 @@ const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...path), '
 function install(): string {
   const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-client-2-'));
   scope.defer(() => rmSync(folder, { recursive: true, force: true }));
-  const [, printed = ''] =
-    /```json\n([^]*?)```/.exec(readFileSync(join(LIBS, 'kubernetes/README.md'), 'utf8')) ?? [];
-  const manifest = JSON.parse(printed);
+  const manifest = { dependencies: { [CLIENT]: '^2.0.0' } as Record<string, string> };
   for (const lib of ['protocol', 'core', 'kubernetes']) {
     cpSync(join(LIBS, lib, 'dist'), join(folder, lib, 'dist'), { recursive: true });
     writeFileSync(
@@ -29,7 +27,6 @@ function install(): string {
     );
     manifest.dependencies[`@nest-cluster/${lib}`] = `file:${lib}`;
   }
-  manifest.dependencies.runtime = `npm:node-linux-${process.arch}@24`;
   writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest));
   run(folder, 'npm', [
     'install',
@@ -68,7 +65,6 @@ it('finds a peer that appears later, elects one leader, and replaces it after a 
     const child = fork('main.mjs', {
       cwd,
       env,
-      execPath: join(cwd, 'node_modules/runtime/bin/node'),
       execArgv: [],
     });
     scope.defer(() => void child.kill('SIGKILL'));

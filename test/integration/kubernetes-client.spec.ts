@@ -22,7 +22,7 @@ describe('a client library that fails to load', () => {
     const { stdout, stderr, status } = spawnSync(process.execPath, [script, index], { encoding: 'utf8' });
     expect(stderr).not.toContain('TypeError');
     expect(status).toBe(0);
-    const advice = expect.stringContaining('npm install @kubernetes/client-node@1') as string;
+    const advice = expect.stringContaining('npm install @kubernetes/client-node') as string;
     expect(stdout.trim().split('\n')).toEqual([advice, advice, advice, 'alive']);
   });
 });

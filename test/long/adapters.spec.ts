@@ -54,7 +54,7 @@ it.each([
     };
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['*.ts'] }));
     const nest = NEST.map((name) => `@nestjs/${name}@${major}`);
-    const tools = ['typescript@5', '@types/node@20'];
+    const tools = ['typescript@5', '@types/node@26'];
     const quiet = ['--no-audit', '--no-fund', '--loglevel=error'];
     run(folder, 'npm', ['install', ...quiet, ...nest, cacheManager, ...LIBRARIES, ...tools, ...tarballs]);
     run(folder, 'npx', ['tsc']);

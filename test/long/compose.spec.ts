@@ -51,7 +51,7 @@ beforeAll(() => {
   // `nest add` must install the others.
   const first = tarballs.filter((path) => /nest-cluster-(?:protocol|core)-/u.test(path));
   run(shop, 'npm', ['install', ...first], NPM_SETTINGS);
-  const node = `image@npm:node-linux-${process.arch}@22`;
+  const node = `image@npm:node-linux-${process.arch}@26`;
   run(workshop, 'npm', ['install', '--prefix', 'tools', '--no-bin-links', node], NPM_SETTINGS);
 });
 afterAll(() => rmSync(workshop, { recursive: true, force: true }));

@@ -15,8 +15,8 @@ const length = Number(process.env['DAYS_ON_SERVERS'] ?? 2);
 const RESULTS = join(__dirname, '../../test-results');
 
 /** Real time is dear, so a day has all recipes, and no long waits. */
-function drawShortStory(seed: number): Story {
-  const story = drawStory(seed, seed % 2 === 0 ? 'engine' : 'indexed');
+async function drawShortStory(seed: number): Promise<Story> {
+  const story = await drawStory(seed, seed % 2 === 0 ? 'engine' : 'indexed');
   return {
     ...story,
     recipes: RECIPES,
@@ -40,7 +40,7 @@ for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name 
     it.each(Array.from({ length }, (_, index) => first + index))(
       'gets the work of seed %i done',
       async (seed) => {
-        const story = drawShortStory(seed);
+        const story = await drawShortStory(seed);
         const server = await engine.start();
         const stage = new RealStage(story.setup, {
           program: join(DAYS, 'real/node.js'),

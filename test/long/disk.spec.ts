@@ -1,12 +1,10 @@
-/** Disks: many kills, many damaged files, each version of Node, and a bundle. */
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** Disks: many kills, many damaged files, and a bundle. */
+import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { scaleCampaign } from '../support/campaign-size.js';
-import { DISK_NODE, DiskCluster } from '../support/disk-cluster.js';
+import { DiskCluster } from '../support/disk-cluster.js';
 import { expectNoLossInKills } from '../support/disk-kills.js';
 import { harm } from '../support/harm.js';
-import { run } from '../support/packing.js';
 import { until } from '../support/until.js';
 
 jest.setTimeout(1_800_000);
@@ -52,56 +50,27 @@ it(`R4: files that are cut or changed at ${2 * OFFSETS} offsets delete no key on
     expect(outcomes.size).toBe(2);
   }));
 
-describe('other versions of Node', () => {
-  let folder: string;
-  const nodeOf = (version: number): string => join(folder, `node_modules/node-${version}/bin/node`);
+it('a bundle says what it lacks, and then keeps its data', () =>
+  DiskCluster.using(1, async (cluster) => {
+    const [built, alone] = [dirname(cluster.program), join(cluster.folder, 'bundle')];
+    const add = (name: string) => cpSync(join(built, name), join(alone, name));
+    // The job needs this package.
+    mkdirSync(join(alone, 'node_modules/@nestjs'), { recursive: true });
+    const schedule = 'node_modules/@nestjs/schedule';
+    symlinkSync(join(__dirname, '../..', schedule), join(alone, schedule));
+    writeFileSync(join(alone, 'package.json'), '{ "type": "module" }');
+    ['disk-node.js', 'nest-cluster-worker.js'].forEach(add);
+    cluster.program = join(alone, 'disk-node.js');
+    const inCode = { CLUSTER_STORE_DIRECTORY: '', DIRECTORY_IN_CODE: cluster.directory(0) };
 
-  beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'nest-cluster-nodes-'));
-    writeFileSync(join(folder, 'package.json'), '{ "private": true }');
-    const packages = [20, 22, 24].map(
-      (version) => `node-${version}@npm:node-${process.platform}-${process.arch}@${version}`,
-    );
-    run(folder, 'npm', ['install', '--no-audit', '--no-fund', '--no-bin-links', ...packages]);
-  });
-  afterAll(() => rmSync(folder, { recursive: true }));
-
-  it('this one, 22 and 24 continue with the files of each other', () =>
-    DiskCluster.using(1, (cluster) => {
-      cluster.program = DISK_NODE;
-      const programs = [nodeOf(22), process.execPath, nodeOf(24), nodeOf(22)];
-      return expectNoLossInKills(
-        cluster,
-        4,
-        (round) => (cluster.execPath = programs[round] ?? process.execPath),
-      );
-    }));
-
-  it('a bundle says what it lacks, and then keeps its data', () =>
-    DiskCluster.using(1, async (cluster) => {
-      const [built, alone] = [dirname(cluster.program), join(cluster.folder, 'bundle')];
-      const add = (name: string) => cpSync(join(built, name), join(alone, name));
-      // The job needs this package.
-      mkdirSync(join(alone, 'node_modules/@nestjs'), { recursive: true });
-      const schedule = 'node_modules/@nestjs/schedule';
-      symlinkSync(join(__dirname, '../..', schedule), join(alone, schedule));
-      writeFileSync(join(alone, 'package.json'), '{ "type": "module" }');
-      ['disk-node.js', 'nest-cluster-worker.js'].forEach(add);
-      cluster.program = join(alone, 'disk-node.js');
-      cluster.execPath = nodeOf(20);
-      const inCode = { CLUSTER_STORE_DIRECTORY: '', DIRECTORY_IN_CODE: cluster.directory(0) };
-
-      expect(await cluster.start(0).refusal()).toContain('add @nest-cluster/disk');
-      expect(await cluster.start(0, inCode).refusal()).toContain('put @nest-cluster/disk/worker');
-      add('nest-cluster-disk-worker.js');
-      expect(await cluster.start(0, inCode).refusal()).toContain('npm install better-sqlite3@12');
-      cluster.execPath = nodeOf(24);
-      for (const missing of [['a'], []]) {
-        const node = await cluster.start(0, inCode).reaches({ ready: true });
-        expect(await node.ask('missing', ['a'])).toEqual(missing);
-        await node.ask('store', 'set', 'a', 'a');
-        await cluster.kill();
-      }
-      expect(readdirSync(cluster.directory(0))).toEqual(['0', 'shop.cluster']);
-    }));
-});
+    expect(await cluster.start(0).refusal()).toContain('add @nest-cluster/disk');
+    expect(await cluster.start(0, inCode).refusal()).toContain('put @nest-cluster/disk/worker');
+    add('nest-cluster-disk-worker.js');
+    for (const missing of [['a'], []]) {
+      const node = await cluster.start(0, inCode).reaches({ ready: true });
+      expect(await node.ask('missing', ['a'])).toEqual(missing);
+      await node.ask('store', 'set', 'a', 'a');
+      await cluster.kill();
+    }
+    expect(readdirSync(cluster.directory(0))).toEqual(['0', 'shop.cluster']);
+  }));

@@ -1,10 +1,10 @@
-/** The release workflow and the owner's commands publish to a registry on loopback, and a new application on Node 24 installs from it. */
+/** The release workflow and the owner's commands publish to a registry on loopback, and a new application installs from it. */
 import { execFileSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { Scope } from '../integration/engines/nodes.js';
 import { PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
 import { freePort } from '../support/free-port.js';
@@ -65,22 +65,15 @@ export class PaymentsModule {}
 
 const scope = Scope.ofEachTest();
 let workshop: string;
-let node24: Variables;
 
 beforeAll(() => {
   workshop = mkdtempSync(join(tmpdir(), 'nest-cluster-registry-'));
-  const node = `runtime@npm:node-linux-${process.arch}@24`;
-  run(workshop, 'npm', ['install', '--prefix', 'tools', '--no-bin-links', node], NPM_SETTINGS);
-  node24 = {
-    ...NPM_SETTINGS,
-    PATH: join(workshop, 'tools/node_modules/runtime/bin') + delimiter + process.env['PATH'],
-  };
-}, 5 * MINUTES);
+});
 afterAll(() => rmSync(workshop, { recursive: true, force: true }));
 
 /** Returns the lines that the program prints. */
 function startProgram(cwd: string, args: readonly string[], env: Variables = {}): readonly string[] {
-  const child = spawn('node', args, { cwd, env: { ...process.env, ...node24, ...env } });
+  const child = spawn('node', args, { cwd, env: { ...process.env, ...NPM_SETTINGS, ...env } });
   const gone = once(child, 'close');
   scope.own({
     async close(): Promise<void> {
@@ -95,7 +88,7 @@ function startProgram(cwd: string, args: readonly string[], env: Variables = {})
 async function startRegistry(): Promise<string> {
   const folder = mkdtempSync(join(workshop, 'registry-'));
   cpSync(join(__dirname, 'registry'), folder, { recursive: true });
-  run(folder, 'npm', ['ci', '--ignore-scripts'], node24);
+  run(folder, 'npm', ['ci', '--ignore-scripts'], NPM_SETTINGS);
   const listen = `127.0.0.1:${await freePort()}`;
   const packages = { '@nest-cluster/*': { access: '$all', publish: '$all' } };
   const settings = {
@@ -120,7 +113,7 @@ function logIn(registry: string): Variables {
     `@nest-cluster:registry=${registry}\n${registry.replace('http:', '')}:_authToken=${randomUUID()}\n`,
   );
   return {
-    PATH: node24['PATH'] ?? '',
+    PATH: process.env['PATH'] ?? '',
     CI: 'true',
     GITHUB_SERVER_URL: 'https://git.example',
     GITHUB_REPOSITORY: 'owner/name',
@@ -167,12 +160,17 @@ it(
 
     const shop = join(workshop, 'shop');
     const options = ['-p', 'npm', '--skip-git', '--skip-install', '--skip-skills', '--no-observe'];
-    run(workshop, 'npx', ['--yes', '@nestjs/cli@12', 'new', 'shop', ...options], node24);
+    run(workshop, 'npx', ['--yes', '@nestjs/cli@12', 'new', 'shop', ...options], NPM_SETTINGS);
     // The application is never linted, and a new release of its linter may need a peer that is not out yet.
-    run(shop, 'npm', ['pkg', 'delete', 'devDependencies.oxlint', 'devDependencies.oxlint-tsgolint'], node24);
+    run(
+      shop,
+      'npm',
+      ['pkg', 'delete', 'devDependencies.oxlint', 'devDependencies.oxlint-tsgolint'],
+      NPM_SETTINGS,
+    );
     writeFileSync(join(shop, '.npmrc'), `@nest-cluster:registry=${registry}\n`);
-    run(shop, 'npm', ['install', 'pg', '@nestjs/terminus', '@sentry/node'], node24);
-    run(shop, 'npx', ['nest', 'add', '@nest-cluster/core'], node24);
+    run(shop, 'npm', ['install', 'pg', '@nestjs/terminus', '@sentry/node'], NPM_SETTINGS);
+    run(shop, 'npx', ['nest', 'add', '@nest-cluster/core'], NPM_SETTINGS);
     const { packages } = JSON.parse(readFileSync(join(shop, 'package-lock.json'), 'utf8')) as {
       packages: Record<string, object>;
     };
@@ -184,9 +182,9 @@ it(
       '@nest-cluster/core',
     ]);
 
-    run(shop, 'npx', ['nest', 'generate', 'module', 'payments', '--flat'], node24);
+    run(shop, 'npx', ['nest', 'generate', 'module', 'payments', '--flat'], NPM_SETTINGS);
     writeFileSync(join(shop, 'src/payments.module.ts'), PAYMENTS);
-    run(shop, 'npm', ['run', 'build'], node24);
+    run(shop, 'npm', ['run', 'build'], NPM_SETTINGS);
     const server = scope.own(await PostgresServer.start());
     const PORT = String(await freePort());
     const log = startProgram(shop, ['dist/main.js'], { PORT, CLUSTER_ENGINE: urlOf(server.port) });

@@ -1,7 +1,7 @@
 /** Programs keep working: what succeeds in generated stories with the last release succeeds with this build, and takes about as long. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { copyDaysToRelease, DAYS, DAYS_MS, FASTEST_NODE } from '../support/days.js';
+import { copyDaysToRelease, DAYS, DAYS_MS } from '../support/days.js';
 import { LAST_RELEASE } from '../support/release.js';
 
 const STORIES = 200;
@@ -16,7 +16,7 @@ function compareDays(former: string, current: string, seeds: readonly number[]):
     former,
     ...seeds.map(String),
   ];
-  const { stdout, stderr } = spawnSync(FASTEST_NODE, command, {
+  const { stdout, stderr } = spawnSync(process.execPath, command, {
     env: {},
     timeout: COMPARISON_MS,
     encoding: 'utf8',

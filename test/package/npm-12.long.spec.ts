@@ -26,8 +26,7 @@ beforeAll(() => {
   workshop = mkdtempSync(join(tmpdir(), 'nest-cluster-npm-'));
   shop = join(workshop, 'shop');
   createApplication(shop);
-  const tools = ['npm@12', `runtime@npm:node-linux-${process.arch}@24`];
-  run(workshop, 'npm', ['install', '--prefix', 'tools', ...tools], NPM_SETTINGS);
+  run(workshop, 'npm', ['install', '--prefix', 'tools', 'npm@12'], NPM_SETTINGS);
   npm12 = {
     ...NPM_SETTINGS,
     PATH: join(workshop, 'tools/node_modules/.bin') + delimiter + process.env['PATH'],

@@ -1,12 +1,9 @@
-// Prints the tokens that late tasks of leader work see, and whether the storage of that work is switched off between them.
-import { AsyncLocalStorage } from 'node:async_hooks';
-import { mock } from 'node:test';
+// Prints the tokens that late tasks of leader work see.
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
 
 const { currentWork, runWork } = await import(
   new URL('../../libs/core/dist/nest/leadership/current-work.js', import.meta.url).href
 );
-const COLLECTIONS_MAX = 100;
 const election = {};
 const collect = () => globalThis.gc();
 
@@ -23,13 +20,4 @@ async function tokenOfLateTask(token) {
   return seen;
 }
 
-const tokens = [await tokenOfLateTask(1)];
-// The next work begins between the collection and its report.
-collect();
-tokens.push(await tokenOfLateTask(2));
-const disable = mock.method(AsyncLocalStorage.prototype, 'disable').mock;
-for (let round = 0; round < COLLECTIONS_MAX && disable.callCount() === 0; round++)
-  await yieldToLoop().then(collect);
-const wasOff = disable.callCount() > 0;
-tokens.push(await tokenOfLateTask(3));
-process.stdout.write(JSON.stringify({ tokens, wasOff }));
+process.stdout.write(JSON.stringify([await tokenOfLateTask(1), await tokenOfLateTask(2)]));

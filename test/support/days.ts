@@ -1,16 +1,12 @@
 /** Runs generated days in a process of their own, where they take a fraction of their time under Jest. */
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { folderOfRelease } from './release.js';
 
 const root = join(__dirname, '../..');
 export const DAYS = join(root, 'test/days/dist');
 export const DAYS_MS = 1_200_000;
-/** Node 24 runs a day in half the time of Node 20, with the same notes. `scripts/ci-packages.sh` installs it. */
-const NODE_24 = '/usr/local/node-24/bin/node';
-export const FASTEST_NODE =
-  parseInt(process.versions.node) < 24 && existsSync(NODE_24) ? NODE_24 : process.execPath;
 
 /** Resolves with all that `npm run days` prints. */
 export function runDays(
@@ -24,8 +20,11 @@ export function runDays(
     ...(typeof args === 'string' ? args.split(' ') : args),
   ];
   return new Promise((resolve) => {
-    execFile(FASTEST_NODE, command, { env, timeout: DAYS_MS, killSignal: 'SIGKILL' }, (_, output, errors) =>
-      resolve(output + errors),
+    execFile(
+      process.execPath,
+      command,
+      { env, timeout: DAYS_MS, killSignal: 'SIGKILL' },
+      (_, output, errors) => resolve(output + errors),
     );
   });
 }

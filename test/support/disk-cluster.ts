@@ -58,7 +58,6 @@ export class DiskNode extends ProcessDriver {
 export class DiskCluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'nest-cluster-disk-'));
   program = programAt(DISK_NODE);
-  execPath = process.execPath;
   private readonly secret = randomBytes(32).toString('hex');
   private readonly nodes: DiskNode[] = [];
 
@@ -96,9 +95,7 @@ export class DiskCluster {
       CLUSTER_STORE_DIRECTORY: this.directory(place),
       ...more,
     };
-    const node = new DiskNode(
-      fork(this.program, [], { silent: true, cwd: this.folder, env, execPath: this.execPath }),
-    );
+    const node = new DiskNode(fork(this.program, [], { silent: true, cwd: this.folder, env }));
     this.nodes.push(node);
     return node;
   }

@@ -5,14 +5,9 @@ import { until } from './until.js';
 const ORDERS = ['012', '210', '102', '021', '201', '120'];
 const KINDS = ['key', 'count', 'lock', 'term'] as const;
 
-/** `prepare` is called before each start. The last start only checks what the last kill has left. */
-export async function expectNoLossInKills(
-  cluster: DiskCluster,
-  kills: number,
-  prepare?: (round: number) => void,
-): Promise<void> {
+/** The last start only checks what the last kill has left. */
+export async function expectNoLossInKills(cluster: DiskCluster, kills: number): Promise<void> {
   for (let round = 0; round <= kills; round++) {
-    prepare?.(round);
     await work(cluster, await startInOrder(cluster, round), round);
   }
   const ticks = new Set(cluster.noted('tick').map(Number));

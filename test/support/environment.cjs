@@ -1,16 +1,6 @@
 'use strict';
-// Each spec file loads its own copy of core, with its own AsyncLocalStorage. Before Node 24, one that was used stays enabled in the
-// worker: it slows down each promise of all later files, and keeps the modules of its file in memory.
-const { AsyncLocalStorage } = require('node:async_hooks');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
-
-const used = new Set();
-const { run } = AsyncLocalStorage.prototype;
-AsyncLocalStorage.prototype.run = function (...args) {
-  used.add(this);
-  return run.apply(this, args);
-};
 
 // Jest compiles each module again for each spec file. A script is compiled once, and still runs separately in each context.
 const scripts = new Map();
@@ -35,11 +25,5 @@ module.exports = class extends TestEnvironment {
     vm.createContext = createContext;
     // Coverage counts by offsets in the file, which the wrapper of a script would shift.
     vm.compileFunction = config.globalConfig.collectCoverage ? compileFunction : compileOnce;
-  }
-
-  async teardown() {
-    for (const storage of used) storage.disable();
-    used.clear();
-    await super.teardown();
   }
 };

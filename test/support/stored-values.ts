@@ -1,5 +1,5 @@
 /** Values of each type that the store keeps. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export const storedValues: fc.Arbitrary<unknown> = fc.letrec((tie) => ({
   value: fc.oneof(

@@ -1,6 +1,6 @@
 'use strict';
 // Jest transform: our TypeScript, and the ES modules found in node_modules, become CommonJS.
-// Jest cannot require() an ES module before Node 24.9, and CommonJS packages such as
+// Jest cannot require() an ES module without an experimental flag, and CommonJS packages such as
 // @willsoto/nestjs-prometheus require the ESM-only @nestjs/common.
 const { createHash } = require('node:crypto');
 const { existsSync, readFileSync } = require('node:fs');

@@ -4,15 +4,13 @@ import type { Answer } from './messages.js';
 /** The content of a file is not what was written. */
 export class Damage extends Error {}
 
-/** `node:sqlite` has the numbers of SQLite's result codes, `better-sqlite3` their names. */
+/** The primary result codes of SQLite. */
 const RESULTS = { ERROR: 1, BUSY: 5, READONLY: 8, CORRUPT: 11, CANTOPEN: 14, TOOBIG: 18, NOTADB: 26 };
 
 /** `codes`: of the system, such as `EEXIST`, or results of SQLite. */
 export function hasCode(error: unknown, ...codes: readonly (keyof typeof RESULTS | `E${string}`)[]): boolean {
   const { code, errcode = 0 } = Object(error) as { code?: string; errcode?: number };
-  const result = Object.entries(RESULTS).find(
-    ([name, number]) => (errcode & 0xff) === number || code?.startsWith(`SQLITE_${name}`),
-  );
+  const result = Object.entries(RESULTS).find(([, number]) => (errcode & 0xff) === number);
   return codes.some((wanted) => wanted === (result?.[0] ?? code));
 }
 

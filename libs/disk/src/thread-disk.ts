@@ -32,17 +32,16 @@ export class ThreadDisk implements Disk {
 
   constructor(settings: DiskSettings, env: NodeJS.ProcessEnv) {
     this.location = settings.directory;
-    // Node 22 calls its SQLite experimental at each start.
-    const execArgv = ['--disable-warning=ExperimentalWarning'];
     this.worker = new Worker(workerFile(), {
       name: 'cluster disk',
       workerData: settings,
-      execArgv,
+      // The thread needs none of the application's flags, such as those that preload modules.
+      execArgv: [],
       env,
       resourceLimits: LIMITS,
     })
       .on('message', (message: Answer | Page) => this.receive(message))
-      .on('error', (error) => this.end(`its thread failed: ${error.message}; restart the process`))
+      .on('error', (error: Error) => this.end(`its thread failed: ${error.message}; restart the process`))
       .on('exit', () => this.end('its thread has ended; restart the process'));
   }
 

@@ -374,7 +374,8 @@ describe('Nest microservices over the cluster', () => {
     const logged = jest.spyOn(Logger.prototype, 'error').mockImplementation(() => undefined);
     apps[2]?.get(ClusterClient).emit('ordered', 3);
     await time.eventually('it was logged', () => logged.mock.calls.length > 0);
-    expect(logged.mock.calls).toEqual([
+    // Newer versions of Nest add a line of their own.
+    expect(logged.mock.calls.filter(([text]) => !text.startsWith('Failed to send the event'))).toEqual([
       [expect.stringMatching('the event ordered was not sent: .*has stopped')],
     ]);
     logged.mockRestore();

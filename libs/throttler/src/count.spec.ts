@@ -1,6 +1,6 @@
 /** One node decides like the storage that `@nestjs/throttler` uses by default. */
 import { ThrottlerStorageService } from '@nestjs/throttler';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decide, lifetimeOf, type Count, type Limits } from './count.js';
 
 const START = 1_700_000_000_000;
@@ -18,7 +18,7 @@ describe('decide', () => {
     });
     const pauses = fc.array(fc.constantFrom(0, 1, 99, 300, 700, 1_300, 5_000, 12_000), { maxLength: 60 });
     await fc.assert(
-      fc.asyncProperty(limits, pauses, async (given, waits) => {
+      fc.property(limits, pauses, async (given, waits) => {
         const reference = new ThrottlerStorageService();
         let own: Count | undefined;
         let end = 0;

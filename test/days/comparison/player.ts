@@ -8,7 +8,7 @@ import { measureDay, type Measures } from './measures.js';
 const SEEDS_PER_TAKE = 1_000_003;
 
 async function playDay({ seed, take }: Take): Promise<Measures> {
-  const drawn = drawStory(seed);
+  const drawn = await drawStory(seed);
   // Both releases must run the same application.
   const story = {
     ...drawn,

@@ -1,5 +1,5 @@
 /** Draws the story of a seed, and shrinks one that fails. */
-import fc, { type Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 import {
   GUARDS,
   hasEngine,
@@ -29,11 +29,13 @@ const ROTATION: readonly Backend[] = [
 const one = fc.constantFrom;
 
 /** Even on a logarithmic scale, so that each timeout is narrowly missed about as often as any other. */
-function drawDuration(least: number, most: number): Arbitrary<number> {
+function drawDuration(least: number, most: number): fc.Arbitrary<number> {
   return fc.nat(STEPS).map((step) => Math.round(least * (most / least) ** (step / STEPS)));
 }
 
-function drawWeighted<Value>(...choices: readonly (readonly [number, Arbitrary<Value>])[]): Arbitrary<Value> {
+function drawWeighted<Value>(
+  ...choices: readonly (readonly [number, fc.Arbitrary<Value>])[]
+): fc.Arbitrary<Value> {
   return fc.oneof(...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })));
 }
 
@@ -50,14 +52,14 @@ const trouble = fc.record({
 });
 const ending = one('stop', 'stop', 'kill', 'vanish');
 
-function drawTimes(deed: Arbitrary<Deed>, duration = usual): Arbitrary<Act> {
+function drawTimes(deed: fc.Arbitrary<Deed>, duration = usual): fc.Arbitrary<Act> {
   return fc
     .tuple(deed, duration, drawDuration(200, 20_000))
     .map(([fields, ms, thenMs]) => ({ ...fields, ms, thenMs }));
 }
 
 /** What may begin at any time. */
-function drawFault(backend: Backend): Arbitrary<Act> {
+function drawFault(backend: Backend): fc.Arbitrary<Act> {
   const onEngine = hasEngine({ backend });
   // A mesh without disks promises nothing after a stop of most nodes.
   const durable = Number(backend !== 'mesh');
@@ -89,13 +91,13 @@ function drawFault(backend: Backend): Arbitrary<Act> {
   );
 }
 
-function addFaults(act: Arbitrary<Act>, fault: Arbitrary<Act>): Arbitrary<Act> {
+function addFaults(act: fc.Arbitrary<Act>, fault: fc.Arbitrary<Act>): fc.Arbitrary<Act> {
   return fc
     .tuple(act, fc.array(fault, { maxLength: 2 }))
     .map(([fields, meanwhile]) => ({ ...fields, meanwhile }));
 }
 
-function drawAct(backend: Backend, isBacklog: boolean): Arbitrary<Act> {
+function drawAct(backend: Backend, isBacklog: boolean): fc.Arbitrary<Act> {
   const durable = Number(backend !== 'mesh');
   const fault = drawFault(backend);
   const deploy = fc.record({
@@ -135,7 +137,7 @@ function drawAct(backend: Backend, isBacklog: boolean): Arbitrary<Act> {
   );
 }
 
-function drawSetup(seed: number, backend: Backend, isBacklog: boolean): Arbitrary<Setup> {
+function drawSetup(seed: number, backend: Backend, isBacklog: boolean): fc.Arbitrary<Setup> {
   return fc
     .record({
       seed: one(seed),
@@ -155,7 +157,7 @@ function drawSetup(seed: number, backend: Backend, isBacklog: boolean): Arbitrar
 }
 
 /** Each option is often missing, and often at an edge. */
-const options: Arbitrary<JobOptions> = fc
+const options: fc.Arbitrary<JobOptions> = fc
   .tuple(
     one<JobOptions[]>({}, {}, {}, { missed: 'skip' }, { missed: 'each' }),
     one<JobOptions[]>(
@@ -175,7 +177,7 @@ const options: Arbitrary<JobOptions> = fc
   .map((chosen) => chosen.reduce((all, option) => ({ ...all, ...option })));
 
 /** No limit on time excuses a loss with these. */
-const retries: Arbitrary<JobOptions> = one(
+const retries: fc.Arbitrary<JobOptions> = one(
   {},
   { runOn: 'any' },
   { attempts: 2 },
@@ -189,7 +191,7 @@ const someRecipes = fc.subarray([...RECIPES]);
 function drawStories(
   seed: number,
   backend: Backend = ROTATION[seed % ROTATION.length] ?? 'mesh',
-): Arbitrary<Story> {
+): fc.Arbitrary<Story> {
   // In a day with many faults, each delay has an excuse. So some days have backlogs and little else.
   const isBacklog = seed % 5 === 0;
   return fc
@@ -261,20 +263,27 @@ function limitBacklog(story: Story): Story {
   };
 }
 
-export function drawStory(seed: number, backend?: Backend): Story {
-  const [story] = fc.sample(drawStories(seed, backend), { seed, numRuns: 1, unbiased: true });
+export async function drawStory(seed: number, backend?: Backend): Promise<Story> {
+  const [story] = await fc.sample<Story>(drawStories(seed, backend), {
+    seed,
+    numRuns: 1,
+    plugins: [fc.unbiased()],
+  });
   if (story === undefined) throw new Error(`the seed ${seed} has no story`);
   return story;
 }
 
 /** The shortest story of this seed that still fails. */
 export async function shrinkStory(seed: number, fails: (story: Story) => Promise<boolean>): Promise<Story> {
-  const property = fc.asyncProperty(drawStories(seed), async (story) => !(await fails(story)));
-  const { counterexample } = await fc.check(property, {
-    seed,
-    numRuns: 1,
-    unbiased: true,
-    ignoreEqualValues: true,
+  const property = fc.property(drawStories(seed), async (story) => !(await fails(story)));
+  let shortest = await drawStory(seed);
+  const keepShortest: fc.Plugin<[Story]> = () => ({
+    onAllRunsComplete: ({ counterexample }) => {
+      shortest = counterexample?.[0] ?? shortest;
+    },
   });
-  return counterexample?.[0] ?? drawStory(seed);
+  // One of the default plugins would throw the failure.
+  const plugins = [fc.unbiased(), fc.ignoreEqualValues(), keepShortest];
+  await fc.assert(property, { seed, numRuns: 1, noDefaultPlugins: true, plugins });
+  return shortest;
 }

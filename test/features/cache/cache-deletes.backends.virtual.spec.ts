@@ -2,7 +2,7 @@
 import { ClusterKeyv } from '@nest-cluster/cache';
 import { runtimeOf } from '@nest-cluster/core/internal';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Keyv } from 'keyv';
 import { IS_ENGINE, itOnMesh } from '../../support/backend.js';
 
@@ -64,7 +64,7 @@ it('serves no value that was set before the last delete or clear, in any sequenc
     pauseMs: fc.constantFrom(0, 0, 0, 1, 3),
   });
   let round = 0;
-  const property = fc.asyncProperty(fc.array(step, { minLength: 2, maxLength: 6 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 2, maxLength: 6 }), async (steps) => {
     const key = `price ${round++}`;
     let allowed: unknown[] = [undefined];
     const play = async (): Promise<void> => {

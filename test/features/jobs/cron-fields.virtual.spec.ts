@@ -1,6 +1,6 @@
 import { CronExpression } from '@nestjs/schedule';
 import { CronTime } from 'cron';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readCronFields } from '@nest-cluster/core/internal';
 
 function outcomeOf(read: () => unknown): unknown {
@@ -34,7 +34,7 @@ describe('an expression means the same as under @Cron()', () => {
       expectSameAsNest(expression);
   });
 
-  it('for values, names, ranges and steps in each field', () => {
+  it('for values, names, ranges and steps in each field', async () => {
     const value = fc.oneof(
       fc.nat(8).map(String),
       fc.nat(61).map(String),
@@ -43,7 +43,7 @@ describe('an expression means the same as under @Cron()', () => {
     const item = fc
       .tuple(value, fc.option(value, { freq: 2 }), fc.option(value, { freq: 2 }))
       .map(([from, to, step]) => `${from}${to === null ? '' : `-${to}`}${step === null ? '' : `/${step}`}`);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item, { minLength: 1, maxLength: 2 }), fc.nat(5), (items, place) =>
         expectSameAsNest(['*', '*', '*', '*', '*', '*'].with(place, items.join(',')).join(' ')),
       ),

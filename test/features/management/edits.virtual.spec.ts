@@ -1,5 +1,5 @@
 /** The calls of the dashboard's editor: values keep their types, and no unseen value is replaced. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DocumentedApi } from '../../support/documented-api.js';
 import { ManagedNode, startNodes } from '../../support/management-app.js';
 import { storedValues } from '../../support/stored-values.js';
@@ -30,7 +30,7 @@ const write = (key: string, value: unknown, index = 1) =>
 
 it('changes only the edited field of any value', async () => {
   await fc.assert(
-    fc.asyncProperty(storedValues, async (rest) => {
+    fc.property(storedValues, async (rest) => {
       await write('any', { name: 'ada', rest });
       const before = node(2).store.peek<object>('any');
       const { value, digest } = await call('GET', 'any');

@@ -55,7 +55,7 @@ export class HeldLink {
   }
 
   private join(near: Socket, far: Socket): void {
-    near.on('data', (bytes) => {
+    near.on('data', (bytes: Buffer) => {
       if (this.held === undefined) far.write(bytes);
       else this.held.push({ to: far, bytes });
     });

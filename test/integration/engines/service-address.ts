@@ -58,7 +58,7 @@ export class ServiceAddress {
       [far, near],
     ] as const) {
       this.sockets.add(from);
-      from.on('data', (bytes) => to.write(from === far ? this.rewrite(bytes) : bytes));
+      from.on('data', (bytes: Buffer) => to.write(from === far ? this.rewrite(bytes) : bytes));
       from.on('error', () => undefined);
       from.once('close', () => {
         this.sockets.delete(from);

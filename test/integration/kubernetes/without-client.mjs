@@ -1,5 +1,5 @@
 /**
- * A process whose Kubernetes client library fails to load, like 2.x on Node 20. Prints the results of three
+ * A process whose Kubernetes client library fails to load. Prints the results of three
  * attempts to start discovery.
  */
 import { register } from 'node:module';

@@ -42,7 +42,7 @@ export class Project {
       'witness',
     ];
     const witness = await Witness.start((command) =>
-      this.docker.start('run', '--interactive', ...options, 'node:22-alpine', ...command),
+      this.docker.start('run', '--interactive', ...options, 'node:26-alpine', ...command),
     );
     const url = this.setup.other === 'nginx' ? 'http://nginx' : 'http://app:3000';
     this.trial = new Trial(this.name, witness, { url, nodes: 3, keepsData: this.setup.keepsData });

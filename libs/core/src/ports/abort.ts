@@ -4,8 +4,7 @@ import { afterWaiting } from './wait-clock.js';
 
 /**
  * Runs the work with a signal that aborts as soon as one of the given signals does. Removes its listeners at
- * the end. Replaces `AbortSignal.any`, which leaks in Node 20: a long-lived signal keeps a reference to every
- * short-lived one that it was combined with.
+ * the end. With `AbortSignal.any`, a long-lived signal would keep each combined one that still has a listener.
  */
 export async function withAnySignal<Result>(
   signals: readonly AbortSignal[],
@@ -86,7 +85,7 @@ export async function answerWithin<Answer>(
   const callOff = afterWaiting(ms, expire, inBackground(runtime));
   const send = (signal: AbortSignal): Promise<Answer> => orAborted(request(signal), signal);
   try {
-    // On Node 20, a further signal costs a good part of a whole request.
+    // Most requests need no further signal, which takes time to create.
     return await (signals.length === 0
       ? send(timeout.signal)
       : withAnySignal([timeout.signal, ...signals], send));

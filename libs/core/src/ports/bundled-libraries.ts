@@ -1,5 +1,5 @@
 /**
- * Libraries that exist only as ES modules, which Jest cannot load before Node 24.9. `scripts/bundle-libraries.mjs` copies the parts that
+ * Libraries that exist only as ES modules, which Jest cannot load by default. `scripts/bundle-libraries.mjs` copies the parts that
  * are named here into the published package.
  */
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';

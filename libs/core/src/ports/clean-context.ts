@@ -4,12 +4,10 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 
-const createScope = (): AsyncResource => new AsyncResource('NestCluster');
 /** This file is loaded before the application takes requests. */
-const ROOT = createScope();
+const ROOT = new AsyncResource('NestCluster');
 
 /** Calls `act` now. It, and all that it starts, sees no context of the caller. */
 export function inCleanContext<Result>(act: () => Result): Result {
-  // Before Node 24, `enterWith()` writes to the current scope, so calls cannot share one.
-  return ROOT.runInAsyncScope(createScope).runInAsyncScope(act);
+  return ROOT.runInAsyncScope(act);
 }

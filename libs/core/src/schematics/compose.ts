@@ -59,7 +59,7 @@ const DISCOVERY = {
   dns: '      CLUSTER_STRATEGY: dns\n      CLUSTER_DNS_QUERY: app.${COMPOSE_PROJECT_NAME}_default\n',
 };
 
-const DISK = `      # Each replica takes a subdirectory. This needs Node 22.13 or newer, and a user who may write the volume.
+const DISK = `      # Each replica takes a subdirectory. This needs a user who may write the volume.
       CLUSTER_STORE_DIRECTORY: /data
 volumes:
   data:
@@ -92,7 +92,7 @@ function renderService(
 ${project === undefined ? '' : `name: ${project}\n`}\
 services:
   app:
-    image: node:22-slim
+    image: node:26-slim
     working_dir: /app
     command: ${isPlain ? `node ${words.join(' ')}` : JSON.stringify(['node', ...words])}
     # As process 1, Node would not end after the shutdown hooks while a timer or a connection is open.

@@ -6,7 +6,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, dirname } from 'node:path';
 import type { KubeConfig } from '@kubernetes/client-node' with { 'resolution-mode': 'import' };
 import { ClusterError, type Environment } from '@nest-cluster/core';
-import { StrayRejections } from './stray-rejections.js';
 import { isRecord, messageOf, savedText, unquoted } from '@nest-cluster/core/internal';
 
 type Client = typeof import('@kubernetes/client-node');
@@ -84,18 +83,14 @@ function firstOfEach<Entry extends { readonly name: string }>(entries: readonly 
 }
 
 async function loadClient(): Promise<Client> {
-  const stray = new StrayRejections();
   try {
     return await import('@kubernetes/client-node');
   } catch (cause) {
-    await stray.handle(cause);
     throw new ClusterError(
       'CLUSTER_OPTIONS_INVALID',
-      '@kubernetes/client-node cannot be loaded: npm install @kubernetes/client-node@1 (2.x needs Node 22.19)',
+      '@kubernetes/client-node cannot be loaded: npm install @kubernetes/client-node',
       { cause },
     );
-  } finally {
-    stray.end();
   }
 }
 

@@ -1,16 +1,18 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { cpuMsOf } from '../cpu-time.fixture.js';
 import { isKeptExactly } from './exact-number.js';
 
 describe('a number in JSON', () => {
-  it('is exact if JavaScript wrote it', () => {
-    fc.assert(
+  it('is exact if JavaScript wrote it', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
         for (const literal of [String(value), value.toExponential(), value.toExponential(16)])
           expect(isKeptExactly(literal)).toBe(true);
       }),
     );
-    fc.assert(fc.property(fc.maxSafeInteger(), (value) => expect(isKeptExactly(String(value))).toBe(true)));
+    await fc.assert(
+      fc.property(fc.maxSafeInteger(), (value) => expect(isKeptExactly(String(value))).toBe(true)),
+    );
   });
 
   it.each([

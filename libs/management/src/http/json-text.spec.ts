@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { cpuMsOf } from '../cpu-time.fixture.js';
 import { parseJson } from './json-text.js';
 import { Problem } from './problem.js';
@@ -7,12 +7,14 @@ const SIGNS = Array.from('[]{}",:\\-+.0123eEtrufalsn ');
 const parse = (text: string) => parseJson(Buffer.from(text));
 
 describe('untrusted JSON', () => {
-  it('is parsed like by JSON.parse', () => {
-    fc.assert(fc.property(fc.json({ maxDepth: 8 }), (text) => expect(parse(text)).toEqual(JSON.parse(text))));
+  it('is parsed like by JSON.parse', async () => {
+    await fc.assert(
+      fc.property(fc.json({ maxDepth: 8 }), (text) => expect(parse(text)).toEqual(JSON.parse(text))),
+    );
   });
 
-  it('is rejected with a reason if it is invalid', () => {
-    fc.assert(
+  it('is rejected with a reason if it is invalid', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...SIGNS) }), (text) => {
         let parsed: unknown;
         try {

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { cpuMsOf } from '../cpu-time.fixture.js';
 import { plainValue } from './plain-value.js';
 
 describe('a value as JSON', () => {
-  it('is unchanged if JSON supports it', () => {
-    fc.assert(
+  it('is unchanged if JSON supports it', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const plain = plainValue(value);
         expect(plain.exact).toBe(true);

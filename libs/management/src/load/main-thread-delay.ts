@@ -1,5 +1,5 @@
 /** Measures the delay of the main thread, as long as a page or another client reads it. */
-import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
+import { monitorEventLoopDelay, type ELDHistogram } from 'node:perf_hooks';
 
 /** Interval of the measurements, in milliseconds. */
 const RESOLUTION_MS = 20;
@@ -7,7 +7,7 @@ const RESOLUTION_MS = 20;
 const IDLE_MS = 150_000;
 
 export class MainThreadDelay {
-  private monitor: IntervalHistogram | undefined;
+  private monitor: ELDHistogram | undefined;
   private end: NodeJS.Timeout | undefined;
 
   /** The longest delay since the last call, in milliseconds; null if it was not measured. The next one is. */

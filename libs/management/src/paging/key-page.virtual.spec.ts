@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeCursor, encodeCursor, keyPage } from './key-page.js';
 
 describe('a page of keys', () => {
   it('equals a part of the sorted list, page after page', async () => {
     const keys = fc.uniqueArray(fc.string({ unit: 'binary', maxLength: 6 }), { maxLength: 200 });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         keys,
         fc.integer({ min: 1, max: 20 }),
         fc.string({ maxLength: 1 }),

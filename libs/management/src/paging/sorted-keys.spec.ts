@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { keyPage } from './key-page.js';
 import { SortedKeys } from './sorted-keys.js';
 
@@ -7,7 +7,7 @@ it('has the pages of a walk over all keys, after any changes', async () => {
   const pages = fc.array(
     fc.tuple(fc.constantFrom('', '1', '25', 'x'), fc.integer({ min: 1, max: 1_000 }), digits),
   );
-  const property = fc.asyncProperty(fc.nat(5_000), digits, digits, pages, async (count, from, to, asked) => {
+  const property = fc.property(fc.nat(5_000), digits, digits, pages, async (count, from, to, asked) => {
     const [sorted, all] = [new SortedKeys(), new Set<string>()];
     const keys = Array.from({ length: count }, (_, index) => String((index * 7_919) % 4_001));
     for (const set of [sorted, all]) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ConcurrentWrite, Resolver } from './machine.js';
 import type { RecoveryMode } from './message.js';
 import { Fleet, textOf, type Site } from './fleet.fixture.js';
@@ -194,8 +194,8 @@ function reported(fleet: Fleet, at: Site): Record<string, string> {
 }
 
 describe('random histories', () => {
-  it('lead to equal stores, with exactly the writes that no other write replaced (S2, S3, S6)', () => {
-    fc.assert(
+  it('lead to equal stores, with exactly the writes that no other write replaced (S2, S3, S6)', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(),
         faults,
@@ -228,8 +228,8 @@ describe('random histories', () => {
     );
   });
 
-  it('with deletes and restarts lead to equal stores (S2, S4, S6)', () => {
-    fc.assert(
+  it('with deletes and restarts lead to equal stores (S2, S4, S6)', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(),
         faults,
@@ -251,9 +251,9 @@ describe('random histories', () => {
     );
   });
 
-  it('lose no write that a quorum acknowledged when a minority fails (S2)', () => {
+  it('lose no write that a quorum acknowledged when a minority fails (S2)', async () => {
     const dying = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 1, maxLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(),
         faults,

@@ -1,8 +1,4 @@
-/**
- * The leader work and the locks that the current call belongs to. Before Node 24, each `AsyncLocalStorage` in use slows down every promise of the
- * process, so all elections and locks share one. A task that outlives its work must keep the old token (L3). Only the garbage collector knows
- * when no such task is left, and the storage can be switched off.
- */
+/** The leader work and the locks that the current call belongs to. A task that outlives its work keeps the old token (L3). */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { LeaderWork } from './leader-term.js';
 import { inCleanContext } from '../../ports/clean-context.js';
@@ -38,8 +34,6 @@ interface Context {
   readonly works: ReadonlyMap<object, LeaderWork>;
   readonly fences: readonly Fence[];
   readonly tick: Tick | undefined;
-  /** Shared by all contexts, so it is collected with the last one. */
-  readonly use: object;
   onSignalUse: (() => void) | undefined;
 }
 
@@ -47,11 +41,6 @@ const NO_WORKS: Context['works'] = new Map();
 const NO_FENCES: Context['fences'] = [];
 
 const storage = new AsyncLocalStorage<Context>();
-let lastUse: WeakRef<object> | undefined;
-const uses = new FinalizationRegistry<WeakRef<object>>((ended) => {
-  // New work may have begun since the collection.
-  if (ended === lastUse) storage.disable();
-});
 
 /** `act`, and all that it starts, belongs to the work. */
 export function runWork<Result>(owner: object, work: LeaderWork, act: () => Result, fence?: Fence): Result {
@@ -134,13 +123,5 @@ function extend(
   // A call may start its own next call, which must neither collect fences without end nor inherit a loss.
   const fences = outer?.fences.filter(({ isEnded }) => !isEnded) ?? [];
   if (fence) fences.push(fence);
-  const use = outer?.use ?? lastUse?.deref() ?? beginUse();
-  return { works, fences, tick, use, onSignalUse: outer?.onSignalUse };
-}
-
-function beginUse(): object {
-  const use = {};
-  lastUse = new WeakRef(use);
-  uses.register(use, lastUse);
-  return use;
+  return { works, fences, tick, onSignalUse: outer?.onSignalUse };
 }

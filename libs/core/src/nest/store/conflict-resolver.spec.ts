@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isDeepStrictEqual } from 'node:util';
 import { cpuMsOf } from '../../ports/cpu-time.fixture.js';
 import { unionSets } from './conflict-resolver.js';
@@ -56,8 +56,8 @@ const items = fc.array(item, { maxLength: 12 });
 const COUNT = 5_000;
 
 describe('unionSets', () => {
-  it('returns each distinct item once, like a comparison of all pairs (timed)', () => {
-    fc.assert(
+  it('returns each distinct item once, like a comparison of all pairs (timed)', async () => {
+    await fc.assert(
       fc.property(fc.clone(items, 2), fc.clone(items, 2), ([one, copy], [other, again]) => {
         const expected = plainly([...one, ...other, ...copy, ...again]);
         // Of two equal objects, the first must be taken.

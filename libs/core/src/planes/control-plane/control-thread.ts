@@ -22,7 +22,7 @@ export class ControlThread {
     this.worker = worker;
     this.hello = new Promise((resolve) => worker.on('message', (message) => isHello(message) && resolve()));
     this.failure = new Promise((resolve) => {
-      worker.on('error', (cause) => resolve(inThread(cause)));
+      worker.on('error', (cause: Error) => resolve(inThread(cause)));
       worker.on('messageerror', resolve);
       worker.on('exit', (code) =>
         resolve(new Error(`the cluster's worker thread ended with exit code ${code}`)),

@@ -1,11 +1,11 @@
 import { ClusterError } from '@nest-cluster/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { PendingWrites } from './pending-writes.js';
 
 it('resolves exactly the answered operations, in whatever order they end, and rejects the rest', () =>
   fc.assert(
-    fc.asyncProperty(fc.array(fc.integer({ min: 1, max: 9 })), async (answered) => {
+    fc.property(fc.array(fc.integer({ min: 1, max: 9 })), async (answered) => {
       const pending = new PendingWrites(NODE_RUNTIME);
       const results = Promise.allSettled(Array.from({ length: 8 }, () => pending.begin()));
       for (const id of answered) pending.done(id);

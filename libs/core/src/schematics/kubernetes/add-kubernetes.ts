@@ -45,7 +45,6 @@ export function addKubernetes(
     project,
     manager,
     vendor,
-    hasDisk: strategy === 'statefulset',
   });
 
   const folder = project.isDefault ? 'k8s' : `k8s/${workload.name}`;

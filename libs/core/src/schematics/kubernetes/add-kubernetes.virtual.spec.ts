@@ -260,7 +260,7 @@ describe('the image', () => {
     const files = withManifest(fromTarballs('./vendor'), { scripts: { 'start:prod': 'node dist/src/main' } });
     expect(add(files, STATEFULSET).messages).toEqual([expect.not.stringContaining('npm run pack')]);
     expect(files.get('Dockerfile')).toMatch(
-      /FROM node:22[^]*COPY vendor\/ vendor\/\n#.*\nRUN npm install\n[^]*"dist\/src\/main.js"\]/u,
+      /FROM node:26[^]*COPY vendor\/ vendor\/\n#.*\nRUN npm install\n[^]*"dist\/src\/main.js"\]/u,
     );
     expect(files.get('.dockerignore')?.split('\n')).toEqual(
       expect.arrayContaining(['.env', '**/node_modules']),
@@ -296,7 +296,7 @@ describe('the image', () => {
 
 describe('the files of the user', () => {
   it('stay, and get no manifests between them', () => {
-    const own = { Dockerfile: 'FROM node:24', 'k8s/base/service.yaml': 'kind: Service' };
+    const own = { Dockerfile: 'FROM node:26', 'k8s/base/service.yaml': 'kind: Service' };
     const files = new Map([...application(), ...Object.entries(own)]);
     expect(add(files, STATEFULSET).messages).toEqual([
       expect.stringContaining('k8s/base/service.yaml has other content'),
@@ -312,14 +312,14 @@ describe('the files of the user', () => {
       expect.stringContaining('has Node 20'),
     ]);
     expect(
-      add(git().set('Dockerfile', 'FROM node:22\nCOPY . .\nRUN npm ci\n'), STATEFULSET).messages,
+      add(git().set('Dockerfile', 'FROM node:26\nCOPY . .\nRUN npm ci\n'), STATEFULSET).messages,
     ).toHaveLength(1);
   });
 
   it.each(['Dockerfile.prod', 'docker/Dockerfile', 'apps/api/docker/api.dockerfile'])(
     'hides no files from the build of %s',
     (path) => {
-      const files = application().set(path, 'FROM node:22\nCOPY dist dist\n');
+      const files = application().set(path, 'FROM node:26\nCOPY dist dist\n');
       add(files, STATEFULSET);
       expect(files.has('.dockerignore')).toBe(false);
       expect(files.get('Dockerfile.dockerignore')).toContain('.env');
@@ -327,7 +327,7 @@ describe('the files of the user', () => {
   );
 
   it.each(['node_modules/tool', '.devcontainer', '..\\logs'])('looks for no Dockerfile in %s', (folder) => {
-    const files = application().set(`${folder}/Dockerfile`, 'FROM node:22\n');
+    const files = application().set(`${folder}/Dockerfile`, 'FROM node:26\n');
     add(files, STATEFULSET);
     expect(files.has('.dockerignore')).toBe(true);
   });

@@ -12,7 +12,6 @@ export interface ImageNeeds {
   readonly manager: PackageManager;
   /** The folder of our tarballs in the application. Undefined if our packages come from a registry. */
   readonly vendor: string | undefined;
-  readonly hasDisk: boolean;
 }
 
 /** This reaches `apps/api/docker/Dockerfile`. */
@@ -31,7 +30,7 @@ export function addImage(
   const { name, version, workspace } = needs.manager;
   const path = placeDockerfile(tree, needs.project);
   if (tree.exists(path)) {
-    checkDockerfile(tree.readText(path), report, manifest, needs);
+    checkDockerfile(tree.readText(path), report, needs);
     return path;
   }
   if (workspace !== undefined) {
@@ -71,7 +70,7 @@ function hasDockerfile(tree: Tree, folder: string, depth: number): boolean {
   return own.some((name) => hasDockerfile(tree, `${folder}${name}/`, depth - 1));
 }
 
-function checkDockerfile(text: string, { logger }: Report, manifest: Manifest, needs: ImageNeeds): void {
+function checkDockerfile(text: string, { logger }: Report, needs: ImageNeeds): void {
   const installsAt = text.search(/^RUN .*\b(?:npm (?:ci|i|install)\b(?! -g)|pnpm i|yarn)/mu);
   const copied = text.slice(0, installsAt).match(/^(?:COPY|ADD) .*/gmu) ?? [];
   const { vendor } = needs;
@@ -81,9 +80,9 @@ function checkDockerfile(text: string, { logger }: Report, manifest: Manifest, n
       `Your Dockerfile must copy the tarballs before it installs them. Add: COPY ${vendor}/ ${vendor}/`,
     );
   const major = Number([...text.matchAll(/^FROM .*\bnode:(\d+)/gmu)].at(-1)?.[1]);
-  if (needs.hasDisk && major < 22 && manifest.dependencies?.['better-sqlite3'] === undefined)
+  if (major < 26)
     logger.error(
-      `Your Dockerfile has Node ${major}, but a disk needs Node 22.13 or later, or better-sqlite3; change its base image`,
+      `Your Dockerfile has Node ${major}, but nest-cluster needs Node 26 or later; change its base image`,
     );
 }
 
@@ -105,9 +104,9 @@ const COMMANDS = {
   bun: { install: 'bun install --frozen-lockfile', prune: undefined },
 };
 
-/** Corepack takes the Yarn that `package.json` names, or else version 1. */
+/** Corepack takes the Yarn that `package.json` names, or else version 1. It replaces a Yarn that the base image may have. */
 function provideManager({ name, version }: PackageManager): string {
-  if (name === 'yarn') return 'RUN corepack enable\n';
+  if (name === 'yarn') return 'RUN npm install -g --force corepack\n';
   return onlyIf(
     name !== 'npm' || version !== undefined,
     `RUN npm install -g ${name}@${version ?? 'latest'}\n`,
@@ -136,8 +135,7 @@ function renderDockerfile(
     (text) => `ENV ${text.replace(/(?<==).*/u, (value) => JSON.stringify(value))}\n`,
   );
   return `\
-# A disk of the cluster uses the SQLite that Node has from 22.13 on.
-FROM node:22-slim AS build
+FROM node:26-slim AS build
 WORKDIR /app
 ${provideManager(manager)}\
 ${needsAllFiles ? 'COPY . .\n' : packageFiles + onlyIf(vendor !== undefined, `COPY ${vendor}/ ${vendor}/\n`)}\
@@ -151,7 +149,7 @@ RUN node -p "require.resolve('./${posix.normalize(start.entry)}')"
 # The settings of registries may have tokens. The image gets only what is left in this stage.
 RUN find . \\( ${REGISTRY_FILES.map((name) => `-name ${name}`).join(' -o ')} \\) -delete
 
-FROM node:22-slim
+FROM node:26-slim
 ENV NODE_ENV=production
 ${variables.join('')}\
 COPY --from=build --chown=1000:1000 /app /app

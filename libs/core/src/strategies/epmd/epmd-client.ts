@@ -78,7 +78,7 @@ function exchange(address: HostPort, request: Buffer, signal?: AbortSignal): Pro
       socket.destroy(new Error(`port mapper ${address.host}:${address.port} ${what}`));
     };
     socket.setTimeout(SILENCE_MS, () => fail('does not answer'));
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       bytes += chunk.length;
       if (bytes > REPLY_BYTES_MAX) return fail('sent too much data');
       chunks.push(chunk);

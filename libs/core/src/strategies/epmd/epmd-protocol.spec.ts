@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   aliveReply,
   aliveRequest,
@@ -61,11 +61,11 @@ describe("the port mapper's protocol", () => {
     expect(aliveReply({ ...node, highest: 5 }, true, 2).toString('hex')).toBe('79000002');
   });
 
-  it('waits for incomplete requests, and never throws on invalid ones (W5)', () => {
+  it('waits for incomplete requests, and never throws on invalid ones (W5)', async () => {
     const whole = hex(SEEN.alive);
     for (let length = 0; length < whole.length; length++)
       expect(readRequest(whole.subarray(0, length))).toBe('more');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2_000 }), fc.constantFrom(120, 122, 110), (bytes, kind) => {
         const any = Buffer.from(bytes);
         const framed = Buffer.concat([Buffer.from([any.length >> 8, any.length & 255, kind]), any]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { GossipMessage } from './datagram.js';
 import { DatagramSeal } from './datagram.js';
 import { broadcastOf } from './interfaces.js';
@@ -26,9 +26,9 @@ describe('a gossip datagram (W4, W5)', () => {
     expect(sealed.seal(message).equals(sealed.seal(message))).toBe(false);
   });
 
-  it('is rejected if a single bit differs, and never causes an exception', () => {
+  it('is rejected if a single bit differs, and never causes an exception', async () => {
     const genuine = sealed.seal(message);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(genuine.length * 8 - 1), (bit) => {
         const forged = Buffer.from(genuine);
         forged.writeUInt8(forged.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
@@ -37,9 +37,9 @@ describe('a gossip datagram (W4, W5)', () => {
     );
   });
 
-  it('is rejected with a reason if it is random data', () => {
+  it('is rejected with a reason if it is random data', async () => {
     const header = open.seal(message).subarray(0, 33);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2_000 }), fc.boolean(), (bytes, withHeader) => {
         const datagram = withHeader ? Buffer.concat([header, bytes]) : Buffer.from(bytes);
         for (const seal of [open, sealed]) expect(seal.open(datagram)).toHaveProperty('reason');

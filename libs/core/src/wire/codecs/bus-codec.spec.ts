@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeBody } from './body.js';
 import type { BusMessage } from './bus-format.js';
 import { readBusFrame } from './bus-reader.js';
@@ -111,7 +111,7 @@ describe('bus frames', () => {
     });
   });
 
-  it('decode random bytes without throwing, and only to messages that encode to the same bytes (W5)', () => {
+  it('decode random bytes without throwing, and only to messages that encode to the same bytes (W5)', async () => {
     const isCanonical = (bytes: Uint8Array): boolean => {
       const { isWhole, messages } = decode(bytes);
       return !isWhole || messages.length === 0 || Buffer.compare(encode(...messages), bytes) === 0;
@@ -119,7 +119,7 @@ describe('bus frames', () => {
     const random = fc
       .tuple(fc.nat(7), fc.uint8Array({ maxLength: 200 }))
       .map(([type, bytes]) => Uint8Array.from([LABEL, type, ...bytes]));
-    fc.assert(fc.property(random, isCanonical), { numRuns: 5_000 });
+    await fc.assert(fc.property(random, isCanonical), { numRuns: 5_000 });
     const good = encode(...MESSAGES);
     for (let bit = 8; bit < good.length * 8; bit++) {
       const bad = Uint8Array.from(good);

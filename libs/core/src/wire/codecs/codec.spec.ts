@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Claim, Incarnation, Message, NodeInfo } from '@nest-cluster/protocol';
 import { decodeMessage, encodeMessage } from './codec.js';
 import { CLAIMS_MAX } from '../limits.js';
@@ -139,12 +139,12 @@ describe('decoding untrusted bytes (W5)', () => {
     return message === undefined || Buffer.compare(encodeMessage(message), bytes) === 0;
   };
 
-  it('never throws on random bytes, and decodes only canonical messages', () => {
+  it('never throws on random bytes, and decodes only canonical messages', async () => {
     const ofType = fc
       .nat(20)
       .chain((type) => fc.uint8Array({ maxLength: 300 }).map((bytes) => Uint8Array.from([type, ...bytes])));
     const property = fc.property(fc.oneof(fc.uint8Array({ maxLength: 300 }), ofType), isCanonical);
-    expect(fc.check(property, { numRuns: 5_000 }).failed).toBe(false);
+    await expect(fc.assert(property, { numRuns: 5_000 })).resolves.toBeUndefined();
   });
 
   it('survives truncation and flipped bits of every valid message', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { EphemeralMessage, Incarnation } from '@nest-cluster/protocol';
 import {
   decodeEphemeral,
@@ -66,13 +66,13 @@ describe('messages for ephemeral entries', () => {
     expect(decodeEphemeral(Buffer.concat([snapshot.subarray(0, -1), item]))).toBeUndefined();
   });
 
-  it('never throws on random bytes, and decodes only messages that can be encoded again (W5)', () => {
+  it('never throws on random bytes, and decodes only messages that can be encoded again (W5)', async () => {
     const damaged = fc.property(fc.constantFrom(...MESSAGES), fc.nat(), fc.nat(255), (message, at, byte) => {
       const bytes = Buffer.from(encodeEphemeral(message));
       bytes[at % bytes.length] = byte;
       const decoded = decodeEphemeral(bytes);
       if (decoded !== undefined) expect(decodeEphemeral(encodeEphemeral(decoded))).toStrictEqual(decoded);
     });
-    expect(() => fc.assert(damaged)).not.toThrow();
+    await expect(fc.assert(damaged)).resolves.toBeUndefined();
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RegisterMessage } from '@nest-cluster/protocol';
 import { REGISTER_KEY_BYTES_MAX } from './register-format.js';
 import { decodeRegisters } from './register-reader.js';
@@ -75,13 +75,13 @@ describe('messages for registers', () => {
     );
   });
 
-  it('never throws on random bytes, and decodes only messages that can be encoded again (W5)', () => {
+  it('never throws on random bytes, and decodes only messages that can be encoded again (W5)', async () => {
     const damaged = fc.property(fc.constantFrom(...MESSAGES), fc.nat(), fc.nat(255), (message, at, byte) => {
       const bytes = Buffer.from(encodeRegisters(message));
       bytes[at % bytes.length] = byte;
       const decoded = decodeRegisters(bytes);
       if (decoded !== undefined) expect(decodeRegisters(encodeRegisters(decoded))).toStrictEqual(decoded);
     });
-    expect(() => fc.assert(damaged)).not.toThrow();
+    await expect(fc.assert(damaged)).resolves.toBeUndefined();
   });
 });

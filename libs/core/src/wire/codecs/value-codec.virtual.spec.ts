@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { inspect } from 'node:util';
 import vm from 'node:vm';
 import { StoreValue } from './store-value.js';
@@ -14,12 +14,12 @@ const anything = fc.anything({
   withMap: true,
   withSet: true,
   withNullPrototype: false,
-  withUnicodeString: true,
+  stringUnit: 'binary',
 });
 
 describe('store values', () => {
-  it('round-trip for all supported types (S9)', () => {
-    fc.assert(
+  it('round-trip for all supported types (S9)', async () => {
+    await fc.assert(
       fc.property(anything, (given) => {
         // Jest does not treat two invalid dates as equal. The next test covers them.
         fc.pre(!inspect(given, { depth: Infinity }).includes('Invalid Date'));
@@ -216,15 +216,15 @@ describe('store values', () => {
     }
   });
 
-  it('accepts only bytes that are exactly one value (W5)', () => {
+  it('accepts only bytes that are exactly one value (W5)', async () => {
     const bytes = fc.uint8Array({ maxLength: 60 }).map((array) => Buffer.from(array).toString('latin1'));
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (text) => {
         if (isValue(text)) new StoreValue(text).copy();
       }),
       { numRuns: 5_000 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anything, fc.nat(), fc.integer({ min: 0, max: 255 }), (given, place, byte) => {
         const { text } = value(given);
         const at = place % text.length;

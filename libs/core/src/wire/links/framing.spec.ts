@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameReader, FrameWriter, PIECE_BYTES_MAX } from './framing.js';
 
 function written(frames: readonly Uint8Array[]): Buffer {
@@ -57,7 +57,7 @@ describe('FrameWriter', () => {
 });
 
 describe('FrameReader', () => {
-  it('reads the written frames, whatever the chunk boundaries', () => {
+  it('reads the written frames, whatever the chunk boundaries', async () => {
     const property = fc.property(
       fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 20 }),
       fc.array(fc.nat(), { maxLength: 60 }),
@@ -68,7 +68,7 @@ describe('FrameReader', () => {
         return fine && Buffer.concat(read).equals(Buffer.concat(frames)) && read.length === frames.length;
       },
     );
-    expect(fc.check(property, { numRuns: 2_000 }).failed).toBe(false);
+    await expect(fc.assert(property, { numRuns: 2_000 })).resolves.toBeUndefined();
   });
 
   it('reads a large frame byte by byte in linear time', () => {

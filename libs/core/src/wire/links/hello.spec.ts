@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Address, Incarnation, NodeName } from '@nest-cluster/protocol';
 import { commonVersion, decodeHandshake, encodeHandshake, type Hello } from './hello.js';
 
@@ -53,7 +53,7 @@ describe('handshake codec', () => {
     expect(commonVersion(theirs, ours)).toBe(version);
   });
 
-  it('never throws, and rejects truncated frames (W5)', () => {
+  it('never throws, and rejects truncated frames (W5)', async () => {
     const whole = encodeHandshake(hello);
     for (let length = 0; length < whole.length; length++) {
       const frame = decodeHandshake(whole.subarray(0, length), ours);
@@ -63,6 +63,6 @@ describe('handshake codec', () => {
       decodeHandshake(Uint8Array.from([kind, ...bytes]), ours);
       return true;
     });
-    expect(fc.check(property, { numRuns: 3_000 }).failed).toBe(false);
+    await expect(fc.assert(property, { numRuns: 3_000 })).resolves.toBeUndefined();
   });
 });

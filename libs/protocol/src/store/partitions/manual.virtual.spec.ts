@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Fleet, type Site } from '../fleet.fixture.js';
 import type { Choice } from '../message-parts.js';
 import { waitingAt } from './partitions.fixture.js';
@@ -131,8 +131,8 @@ const holdsAll = (keys: readonly string[], wanted: readonly string[]): boolean =
   wanted.every((key) => keys.includes(key));
 
 describe('random histories with manual recovery (P4)', () => {
-  it('lead to equal stores after a switch to automatic, and all copies and merges end (S2, S6)', () => {
-    fc.assert(
+  it('lead to equal stores after a switch to automatic, and all copies and merges end (S2, S6)', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(),
         fc.array(fc.oneof(...noise, deletes), { maxLength: 50, size: 'max' }),
@@ -158,8 +158,8 @@ describe('random histories with manual recovery (P4)', () => {
     );
   });
 
-  it('list only nodes with equal stores on one side, so that a dry run of one node is valid for all', () => {
-    fc.assert(
+  it('list only nodes with equal stores on one side, so that a dry run of one node is valid for all', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.array(fc.oneof(...noise), { maxLength: 30, size: 'max' }), (some, moves) => {
         const story = new Story(some);
         story.play(moves as Move[]);
@@ -213,8 +213,8 @@ describe('random histories with manual recovery (P4)', () => {
 
   const two = fc.array(fc.nat({ max: 1 }), { minLength: COUNT, maxLength: COUNT });
 
-  it('leave at least one complete side on every node, whatever the choices and leaders', () => {
-    outcome(fc.oneof(two, sides), (story, shown) => {
+  it('leave at least one complete side on every node, whatever the choices and leaders', async () => {
+    await outcome(fc.oneof(two, sides), (story, shown) => {
       for (const site of story.fleet.alive) {
         expect(site.machine.status().ready).toBe(true);
         const keys = story.keys(site);
@@ -223,8 +223,8 @@ describe('random histories with manual recovery (P4)', () => {
     });
   });
 
-  it('with two sides lead to equal stores, or to a partition that waits on all nodes', () => {
-    outcome(two, (story) => {
+  it('with two sides lead to equal stores, or to a partition that waits on all nodes', async () => {
+    await outcome(two, (story) => {
       const { fleet } = story;
       const contents = new Set(fleet.alive.map((site) => story.keys(site).join()));
       if (contents.size === 1) return;

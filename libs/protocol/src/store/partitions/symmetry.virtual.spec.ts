@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Fleet, type Site } from '../fleet.fixture.js';
 import { settings } from '../property.fixture.js';
 import { waitingAt } from './partitions.fixture.js';
@@ -86,9 +86,9 @@ function check(seed: number, played: readonly Act[]): void {
 }
 
 describe('a partition with manual recovery (P4)', () => {
-  it('waits on both sides or on none, and every merge ends', () => {
+  it('waits on both sides or on none, and every merge ends', async () => {
     const options = { ...settings, numRuns: 5 * settings.numRuns };
-    fc.assert(fc.property(fc.nat(), fc.array(anyAct, { maxLength: 30, size: 'max' }), check), options);
+    await fc.assert(fc.property(fc.nat(), fc.array(anyAct, { maxLength: 30, size: 'max' }), check), options);
   });
 
   it('waits on both sides if only one of them considered the other one failed', () => {

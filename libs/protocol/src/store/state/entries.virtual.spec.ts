@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { StoreEffect } from '../machine.js';
 import { STORE_DEFAULTS } from '../options.js';
 import { textOf } from './entry.js';
@@ -77,8 +77,8 @@ const move = fc.oneof(
 );
 
 describe('entries', () => {
-  it('report each change once, and keep counts, dots and digests consistent (S5, S6, S8, I1)', () => {
-    fc.assert(
+  it('report each change once, and keep counts, dots and digests consistent (S5, S6, S8, I1)', async () => {
+    await fc.assert(
       fc.property(fc.array(move, { maxLength: 40 }), (moves) => {
         const rigs = ['a', 'b', 'c'].map((name) => rigOf(name)) as [Rig, Rig, Rig];
         let wall = 1;
@@ -123,14 +123,14 @@ describe('entries', () => {
     expect(effects).toMatchObject([{ type: 'change', change: { type: 'written', key: 'k' } }]);
   });
 
-  it('are equal on nodes with equal clocks if nothing expires (I3)', () => {
+  it('are equal on nodes with equal clocks if nothing expires (I3)', async () => {
     const calm = fc.array(
       move
         .filter(({ kind }) => kind !== 'expire')
         .map((step) => (step.kind === 'write' ? { ...step, ttl: 0 } : step)),
       { maxLength: 40 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(calm, (moves) => {
         const rigs = ['a', 'b', 'c'].map((name) => rigOf(name)) as [Rig, Rig, Rig];
         moves.forEach((step, wall) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { textOf } from './entry.js';
 import { EntryTable } from './entry-table.js';
 import type { Sibling } from './entry.js';
@@ -19,8 +19,8 @@ const move = fc.record({
 });
 
 describe('the table of entries', () => {
-  it('behaves like a `Map` of objects', () => {
-    fc.assert(
+  it('behaves like a `Map` of objects', async () => {
+    await fc.assert(
       fc.property(fc.array(move, { maxLength: 60 }), (moves) => {
         const table = new EntryTable();
         const plain = new Map<string, { counter: number; several: readonly Sibling[] | undefined }>();

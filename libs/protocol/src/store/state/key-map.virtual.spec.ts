@@ -1,14 +1,14 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bucketOf, BUCKETS, KeyMap } from './key-map.js';
 
 describe('a key map', () => {
-  it('behaves like a `Map`', () => {
+  it('behaves like a `Map`', async () => {
     const move = fc.record({
       kind: fc.constantFrom('set', 'delete'),
       key: fc.string({ maxLength: 12 }),
       value: fc.nat(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(move), (moves) => {
         const sharded = new KeyMap<number>();
         const plain = new Map<string, number>();

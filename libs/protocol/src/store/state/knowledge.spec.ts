@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BUCKETS } from './key-map.js';
 import { Knowledge } from './knowledge.js';
 import { Origins } from './origins.js';
@@ -69,14 +69,14 @@ describe('the known dots', () => {
     expect(knowledge.highest()).toEqual([0, 5, 9, 0]);
   });
 
-  it('have equal digests exactly if the same buckets know the same additional dots (S8)', () => {
+  it('have equal digests exactly if the same buckets know the same additional dots (S8)', async () => {
     const ahead = fc.array(
       fc.tuple(fc.nat({ max: 3 }), fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 3, max: 5 })),
       {
         maxLength: 5,
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(ahead, ahead, (some, others) => {
         const digestOf = (names: readonly string[], list: typeof some) => {
           const { origins, of, knowledge } = knowing(names);

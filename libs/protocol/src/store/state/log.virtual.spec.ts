@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ChangeLog } from './log.js';
 import { Origins } from './origins.js';
 import { replicaOf } from './state.fixture.js';
@@ -30,8 +30,8 @@ const move = fc.oneof(
 );
 
 describe('a log of changes', () => {
-  it('contains every dot since `from`, and none before (S8)', () => {
-    fc.assert(
+  it('contains every dot since `from`, and none before (S8)', async () => {
+    await fc.assert(
       fc.property(fc.array(move, { maxLength: 20 }), (moves) => {
         const [log, plain] = [new ChangeLog(), new PlainLog()];
         for (const { kind, by } of moves) {

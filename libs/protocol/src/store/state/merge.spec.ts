@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Sibling } from './entry.js';
 import { merge } from './merge.js';
 import { Origins } from './origins.js';
@@ -101,8 +101,8 @@ function played(list: readonly unknown[]): Replicas {
 const dots = ({ siblings }: Held): string[] => siblings.map(nameOf);
 
 describe('the merge of two states of a key (S3, S4)', () => {
-  it('keeps exactly the writes that no known write or delete replaced', () => {
-    fc.assert(
+  it('keeps exactly the writes that no known write or delete replaced', async () => {
+    await fc.assert(
       fc.property(moves, (list) => {
         const replicas = played(list);
         for (const one of replicas.held) {
@@ -117,8 +117,8 @@ describe('the merge of two states of a key (S3, S4)', () => {
     );
   });
 
-  it('is commutative, idempotent and associative, including the order of siblings', () => {
-    fc.assert(
+  it('is commutative, idempotent and associative, including the order of siblings', async () => {
+    await fc.assert(
       fc.property(moves, (list) => {
         const replicas = played(list);
         const [a, b, c] = replicas.held as [Held, Held, Held];
@@ -132,8 +132,8 @@ describe('the merge of two states of a key (S3, S4)', () => {
     );
   });
 
-  it('returns the added and the removed siblings (S6)', () => {
-    fc.assert(
+  it('returns the added and the removed siblings (S6)', async () => {
+    await fc.assert(
       fc.property(moves, (list) => {
         const replicas = played(list);
         const [a, b] = replicas.held as [Held, Held, Held];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { contextOf, counterIn, covers, raise, union } from './version-vector.js';
 
 const vector = fc.array(fc.nat({ max: 5 }), { maxLength: 5 });
@@ -10,8 +10,8 @@ const dotsOf = (numbers: readonly number[]): Set<string> =>
   );
 
 describe('a version vector', () => {
-  it('represents a set of dots, with `covers` as superset and `union` as union', () => {
-    fc.assert(
+  it('represents a set of dots, with `covers` as superset and `union` as union', async () => {
+    await fc.assert(
       fc.property(vector, vector, (one, other) => {
         const [some, others] = [dotsOf(one), dotsOf(other)];
         expect(covers(one, other)).toBe([...others].every((dot) => some.has(dot)));
