@@ -128,6 +128,14 @@ describe('an engine', () => {
     },
   );
 
+  it('with a long outage repeats a run that first combines its signal after the abort', async () => {
+    await stage.startWith(OnClusterSchedule('mail'));
+    await begin(({ signal }) => sleep(11_000).then(() => AbortSignal.any([signal]).aborted));
+    await interruptEngine(12_000);
+    await stage.cluster.advance(60_000);
+    expect(stage.ticks).toHaveLength(2);
+  });
+
   it('with a long outage repeats no run that takes its signal and never looks at it', async () => {
     await stage.startWith(OnClusterSchedule('mail'));
     await begin(({ signal }) => sleep(11_000).then(() => signal));

@@ -10,7 +10,29 @@ const REVIEWING: PropertyDescriptorMap = {
       return Reflect.get(AbortSignal.prototype, 'aborted', this);
     },
   },
+  ...reviewWhenCombined(),
 };
+
+/**
+ * `AbortSignal.any()` skips the getter of `aborted`, but it first asks each signal whether that is a timeout. The hooks of a signal for its
+ * listeners ask too, where an abort would come before the new listener is in place. They serve only timeouts and combined signals, so those
+ * of `EventTarget` take their place.
+ */
+function reviewWhenCombined(): PropertyDescriptorMap {
+  const descriptors: PropertyDescriptorMap = {};
+  for (const key of [AbortSignal.any([]), AbortSignal.prototype].flatMap(Object.getOwnPropertySymbols)) {
+    if (key.description === 'kTimeout')
+      descriptors[key] = {
+        get(this: LeaseSignal): boolean {
+          this[REVIEW]();
+          return false;
+        },
+      };
+    else if (key.description === 'kNewListener' || key.description === 'kRemoveListener')
+      descriptors[key] = { value: Reflect.get(EventTarget.prototype, key) };
+  }
+  return descriptors;
+}
 
 /**
  * The signal of work that needs a lease. Timers are late after a pause of the process, so the signal itself looks at the clock when

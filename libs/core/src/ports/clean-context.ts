@@ -4,10 +4,12 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 
+const createScope = (): AsyncResource => new AsyncResource('NestCluster');
 /** This file is loaded before the application takes requests. */
-const ROOT = new AsyncResource('NestCluster');
+const ROOT = createScope();
 
 /** Calls `act` now. It, and all that it starts, sees no context of the caller. */
 export function inCleanContext<Result>(act: () => Result): Result {
-  return ROOT.runInAsyncScope(act);
+  // Before Node 24, `enterWith()` writes to the current scope, so calls cannot share one.
+  return ROOT.runInAsyncScope(createScope).runInAsyncScope(act);
 }
