@@ -10,6 +10,6 @@ const ROOT = createScope();
 
 /** Calls `act` now. It, and all that it starts, sees no context of the caller. */
 export function inCleanContext<Result>(act: () => Result): Result {
-  // Before Node 24, `enterWith()` writes to the current scope, so calls cannot share one.
+  // With `--no-async-context-frame`, `enterWith()` writes to the current scope, so calls cannot share one.
   return ROOT.runInAsyncScope(createScope).runInAsyncScope(act);
 }
