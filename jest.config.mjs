@@ -8,6 +8,8 @@ const shared = {
   moduleNameMapper: {
     '^@nest-cluster/([^/]+)/(internal|engine)$': '<rootDir>/libs/$1/src/$2.ts',
     '^@nest-cluster/([^/]+)$': '<rootDir>/libs/$1/src/index.ts',
+    // This package names its file only for `import`.
+    '^connect-redis$': '<rootDir>/node_modules/connect-redis/dist/connect-redis.js',
     '^(\\.{1,2}/.*)\\.js$': ['$1', '$1.js'],
     '^(\\.{1,2}/.*)\\.cjs$': ['$1.cjs', '$1.cts'],
   },

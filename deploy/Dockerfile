@@ -20,7 +20,6 @@ RUN find libs -mindepth 2 -maxdepth 2 ! -name package.json -exec rm -rf {} + \
  # Half of what packages ship is for compilers and debuggers.
  && find node_modules -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.d.mts' -o -name '*.d.cts' -o -name '*.md' \) -delete
 
-# A disk uses the SQLite that Node has from 22.13 on.
 FROM node:26-alpine
 ENV NODE_ENV=production
 WORKDIR /app

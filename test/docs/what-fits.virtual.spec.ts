@@ -8,7 +8,7 @@ import { ClusterTestingModule, MemoryEngine } from '@nest-cluster/testing';
 import { readPages } from './pages.js';
 
 const MIB = 2 ** 20;
-/** In a container, Node 20 limits its heap to half of the memory, and the default budget is a quarter of that. */
+/** In a container, Node limits its heap to half of the memory, and the default budget is a quarter of that. */
 const BUDGETS = [512, 2_048].map((mebibytes) => (mebibytes * MIB) / 8);
 /** A limit that follows the budget is tried with this part of it. */
 const SCALE = 1 / 200;

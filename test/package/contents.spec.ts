@@ -54,7 +54,7 @@ describe.each(PACKAGES)('@nest-cluster/%s as it is packed', (name) => {
       license: 'MIT',
       description: expect.stringMatching(/./) as string,
       keywords: expect.arrayContaining(['nestjs', 'cluster']) as string[],
-      engines: { node: '^20.19.0 || >=22.12.0' },
+      engines: { node: '>=26' },
       sideEffects: false,
       publishConfig: { access: 'public', provenance: true },
     });
