@@ -25,7 +25,7 @@ Sentry.init({
   dsn: 'http://key@127.0.0.1/1',
   transport: (options) =>
     Sentry.createTransport(options, async ({ body }) => {
-      console.log('tracked on', process.version, String(body).replaceAll('\\n', ' '));
+      console.log('tracked', String(body).replaceAll('\\n', ' '));
       return {};
     }),
 });
@@ -190,7 +190,7 @@ it(
     const log = startProgram(shop, ['dist/main.js'], { PORT, CLUSTER_ENGINE: urlOf(server.port) });
     await until(
       'Sentry has the error',
-      () => log.some((line) => /^tracked on v24.*"value":"declined order 7"/.test(line)),
+      () => log.some((line) => /^tracked .*"value":"declined order 7"/.test(line)),
       2 * MINUTES,
     );
     await until(
