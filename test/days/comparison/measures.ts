@@ -88,7 +88,11 @@ function* sampleRecoveries(journal: Journal): Samples {
     ...journal.list('exited').map(({ at }) => at),
   ]) {
     yield ['the time until a node leads', measureWait(since, ({ isLeader }) => isLeader)];
-    yield ['the time until a node is green', measureWait(since, ({ state }) => state === 'green')];
+    // The last release is also green while a dead node holds the lease, so only the state of a leader means the same in both.
+    yield [
+      'the time until the leader is green',
+      measureWait(since, ({ state, isLeader }) => isLeader && state === 'green'),
+    ];
   }
   const ended = new Set(journal.list('ended').map(({ run }) => run));
   for (const runs of groupBy(
