@@ -15,7 +15,7 @@ import {
 } from '@nest-cluster/core/engine';
 import type { NatsSettings } from '../settings.js';
 import { FAILURES, NatsError, withRemedy } from './nats-error.js';
-import { firstToGreet } from './silent-servers.js';
+import { endAttempt, firstToGreet } from './silent-servers.js';
 import { withoutKeys } from './subjects.js';
 
 /** Maximum time for connecting to one server, in milliseconds. */
@@ -117,7 +117,9 @@ export class NatsClient {
   /** Closes the connection, unless the application owns it. */
   async close(): Promise<void> {
     this.closing.abort();
-    await this.opened?.close();
+    if (this.opened === undefined) return;
+    await this.opened.close();
+    endAttempt(this.opened);
   }
 
   private explained(error: unknown, subject: string): unknown {
@@ -155,7 +157,11 @@ export class NatsClient {
         name: 'nest-cluster',
         timeout: CONNECT_TIMEOUT_MS,
         maxReconnectAttempts: -1,
-        reconnectDelayHandler: () => RECONNECT_MS * (1 + BACKGROUND_RUNTIME.random() / 2),
+        // Called between attempts.
+        reconnectDelayHandler: () => {
+          if (this.opened !== undefined) endAttempt(this.opened);
+          return RECONNECT_MS * (1 + BACKGROUND_RUNTIME.random() / 2);
+        },
         pingInterval: PING_MS,
         noAsyncTraces: true,
       });

@@ -1,7 +1,8 @@
-/** The client's first attempt to connect takes no signal, so a server that never greets it would hold a socket beyond a shutdown. */
+/** Before 3.5, the client never closes a connection to a server that has not greeted it. Each attempt would leave a socket open. */
 import { once } from 'node:events';
-import { connect, isIPv6, type Socket } from 'node:net';
-import { codeOf, orAborted } from '@nest-cluster/core/engine';
+import { connect, isIPv6, Socket } from 'node:net';
+import type { NatsConnection } from '@nats-io/transport-node';
+import { codeOf, isRecord, orAborted } from '@nest-cluster/core/engine';
 
 const DEFAULT_PORT = 4_222;
 
@@ -25,4 +26,12 @@ export async function firstToGreet(servers: readonly string[], signal: AbortSign
   } finally {
     for (const socket of sockets) socket.destroy();
   }
+}
+
+/** Closes the socket of the client's last attempt to reconnect, if that waits for a greeting. */
+export function endAttempt(connection: NatsConnection): void {
+  const protocol: unknown = Reflect.get(connection, 'protocol');
+  const transport = isRecord(protocol) ? protocol['transport'] : undefined;
+  const { socket, connected } = isRecord(transport) ? transport : {};
+  if (connected === false && socket instanceof Socket) socket.destroy();
 }
