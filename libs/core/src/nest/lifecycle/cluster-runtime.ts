@@ -20,9 +20,10 @@ import { NodeReporter } from '../node-reporter.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { awaitQuorum } from './quorum-wait.js';
 import { ShortProcess } from './short-process.js';
-import { BACKEND, OWN_CLUSTER, OWN_EVENTS, RESOLVED_OPTIONS } from '../tokens.js';
+import { BACKEND, OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
+import type { Leadership } from '../leadership/leadership.js';
 import type { WaitLimits } from '../node/start-gate.js';
 import type { Backend, OpenBackend } from '../node/backend.js';
 
@@ -45,6 +46,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
     @Inject(NodeReporter) private readonly reporter: NodeReporter,
     @Inject(ShortProcess) private readonly shortProcess: ShortProcess,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: Leadership,
     @Inject(ModulesContainer) modules: ModulesContainer,
   ) {
     node.register('held events', { closing: () => events.abandonHold() });
@@ -90,6 +92,12 @@ export class ClusterRuntime implements OnApplicationShutdown {
       await this.close();
       throw error;
     }
+  }
+
+  /** The bootstrap hooks have ended. They may have blocked the event loop for longer than the lease for which the start has waited. */
+  async open(): Promise<void> {
+    this.node.open();
+    if (this.options.waitForQuorum === 'leader') await this.leadership.awaitElection();
   }
 
   /** N17: joins if the bootstrap hooks have not begun, waits for the store, and calls `work` with the milliseconds that are left. */

@@ -14,6 +14,7 @@ import {
 import { ModulesContainer } from '@nestjs/core';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { LocalNode } from '../node/local-node.js';
+import { ClusterRuntime } from './cluster-runtime.js';
 import { HookOrder } from './hook-order.js';
 
 @Module({})
@@ -25,6 +26,7 @@ export class ClusterDrainModule
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(HookOrder) private readonly order: HookOrder,
     @Inject(HandlerExplorer) private readonly explorer: HandlerExplorer,
+    @Inject(ClusterRuntime) private readonly runtime: ClusterRuntime,
   ) {
     for (const module of modules.values()) if (module.metatype === ClusterDrainModule) module.distance = -1;
   }
@@ -33,9 +35,9 @@ export class ClusterDrainModule
     this.order.noteCall('ClusterDrainModule', 'onModuleInit');
   }
 
-  onApplicationBootstrap(): void {
+  onApplicationBootstrap(): Promise<void> {
     this.order.noteCall('ClusterDrainModule', 'onApplicationBootstrap');
-    this.node.open();
+    return this.runtime.open();
   }
 
   async onModuleDestroy(): Promise<void> {
