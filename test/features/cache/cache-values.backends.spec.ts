@@ -42,8 +42,7 @@ it('keeps the built-in types, from the first write on', async () => {
   };
   expect(await passOn(value)).toEqual(value);
   expect(await cacheOf('b').mget(['key', 'none'])).toEqual([value, undefined]);
-  // With Keyv 6, `wrap()` of cache-manager 7 misses on any store.
-  expect(await cacheOf('b').wrap('key', () => 'loaded')).toEqual(IS_KEYV_6 ? 'loaded' : value);
+  expect(await cacheOf('b').wrap('key', () => 'loaded')).toEqual(value);
 });
 
 it('keeps circular references', async () => {
