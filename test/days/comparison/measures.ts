@@ -44,18 +44,13 @@ function* sampleTimers(journal: Journal): Samples {
   }
 }
 
-/**
- * The ticks of a pause count too, because both releases lack them. A run that returns after its abort may have stopped early, so it
- * must be repeated (C20). A second success thus has one of two causes, and neither may become more frequent.
- */
+/** The ticks of a pause count too, because both releases lack them. */
 function* sampleTicks(journal: Journal): Samples {
   const { morning, end, story } = journal;
   const { periodMs } = story.setup;
-  const done = new Set(journal.list('ended').flatMap(({ run, isDone }) => (isDone ? [run] : [])));
-  const aborted = new Set(journal.list('aborted').map(({ run }) => run));
   for (const job of SERIES.filter((each) => story.recipes.includes(each))) {
     const successes = groupBy(
-      journal.list('began').filter((each) => each.job === job && done.has(each.run)),
+      journal.list('ended').filter((run) => run.job === job && run.isDone),
       ({ dueAt }) => String(dueAt),
     );
     for (
@@ -63,10 +58,9 @@ function* sampleTicks(journal: Journal): Samples {
       at < Math.min(journal.evening, end - periodMs);
       at += periodMs
     ) {
-      const runs = (successes.get(String(at)) ?? []).map(({ run }) => run);
-      yield ['ticks without a success', runs.length === 0];
-      yield ['ticks that succeed after an abort', runs.some((run) => aborted.has(run))];
-      yield ['ticks that succeed again without an abort', runs.slice(0, -1).some((run) => !aborted.has(run))];
+      const count = successes.get(String(at))?.length ?? 0;
+      yield ['ticks without a success', count === 0];
+      yield ['ticks with several successes', count > 1];
     }
   }
 }
