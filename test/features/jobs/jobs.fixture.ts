@@ -20,7 +20,7 @@ export class JobStage {
   nodes = ['shop@a', 'shop@b', 'shop@c'];
   cluster!: ClusterTestingModule;
 
-  constructor(private readonly setting: Pick<NodesOptions, 'backend' | 'seed' | 'logger'> = {}) {}
+  constructor(private readonly setting: Pick<NodesOptions, 'backend' | 'seed' | 'logger' | 'disks'> = {}) {}
 
   async start(methods: JobStage['methods'], options: ClusterOptions = {}): Promise<void> {
     this.methods = methods;

@@ -86,12 +86,18 @@ export class MethodCaller {
     if (led?.isDone) return led.result;
     if (this.findPlacement().role !== 'standIn' || !this.owners.reachesQuorum())
       return { result: 'notStarted' };
-    const abortIfLost = (): void => {
-      if (!run.isAborted && !this.owners.reachesQuorum())
+    const judgeQuorum = this.owners.watchQuorum();
+    const abort = (): void => {
+      if (!run.isAborted)
         run.abort(
           this.judgeLate(run, effect.name, effect.run),
           new ClusterError('CLUSTER_MINORITY', 'this node does not reach a quorum'),
         );
+    };
+    const abortIfLost = (): void => {
+      const quorum = judgeQuorum();
+      run.pendingAbort = quorum === 'doubted' ? abort : undefined;
+      if (quorum === 'lost') abort();
     };
     run.stopWatch = runtime.every(QUORUM_CHECK_MS, abortIfLost);
     if (this.method.runsOnAny) return perform(0, abortIfLost);

@@ -76,3 +76,30 @@ describe('the owner of a run that is not up (C10)', () => {
     expect(await createOwners(() => true, 'left').mayWorkAt(0)).toBe(false);
   });
 });
+
+describe('a red node with a run that needs no lease (C9, C20)', () => {
+  const member = (status: string) => ({ role: 'member', status });
+
+  it.each([
+    ['doubts its quorum for a second', 999, {}, 'doubted'],
+    ['has lost it after that', 1_000, {}, 'lost'],
+    ['has lost it when it suspects a member', 0, { nodes: ['up', 'suspect', 'suspect'].map(member) }, 'lost'],
+    ['has lost it when a suspect is down', 0, { nodes: ['up', 'up', 'down'].map(member) }, 'lost'],
+    ['has lost it when it must join again', 0, { hasJoined: false }, 'lost'],
+  ])('%s', (_, ms, change, verdict) => {
+    let now = 0;
+    const cluster = {
+      state: 'green',
+      quorum: 2,
+      hasJoined: true,
+      nodes: ['up', 'up', 'suspect'].map(member),
+    };
+    const parts = { cluster, node: {}, runtime: { mono: () => now } } as unknown as OwnerParts;
+    const judgeQuorum = new RunOwners(parts, { awaited: jest.fn(), gone: jest.fn() }).watchQuorum();
+    now = 60_000;
+    expect(judgeQuorum()).toBe('reached');
+    now += ms;
+    Object.assign(cluster, { state: 'red' }, change);
+    expect(judgeQuorum()).toBe(verdict);
+  });
+});

@@ -14,6 +14,8 @@ export const BLOCK_MS = 70_000;
 const ASK_MS = 2_000;
 /** A wait is announced for so long, in milliseconds. The runner may change just when the wait ends. */
 const SHARE_MS = BLOCK_MS + 20_000;
+/** Time for a mesh to open its broken links again, in milliseconds. Its members suspect each other sooner if their dials fail. */
+const RELINK_MS = 1_000;
 const MISSING_MAX = 1_024;
 
 export interface OwnerParts {
@@ -109,6 +111,26 @@ export class RunOwners {
   /** Whether this node may own runs without a lease. It may not if it is cut off, because the majority would repeat them (C9). */
   reachesQuorum(): boolean {
     return mayStandIn(this.parts.cluster, this.countNodes().trusted);
+  }
+
+  /**
+   * Returns a function that judges the quorum of a current run. With disks, a node lacks its quorum as soon as its links close. The others
+   * take a run over only from a member that is down, so the quorum is merely `doubted` until membership misses a node here (C20).
+   */
+  watchQuorum(): () => 'reached' | 'doubted' | 'lost' {
+    const { cluster, runtime } = this.parts;
+    let reached = this.countNodes();
+    let reachedAt = runtime.mono();
+    return () => {
+      const counts = this.countNodes();
+      if (this.reachesQuorum()) {
+        reached = counts;
+        reachedAt = runtime.mono();
+        return 'reached';
+      }
+      const missesNode = !cluster.hasJoined || counts.up < reached.up || counts.trusted < reached.trusted;
+      return missesNode || runtime.mono() >= reachedAt + RELINK_MS ? 'lost' : 'doubted';
+    };
   }
 
   countUp(): number {
