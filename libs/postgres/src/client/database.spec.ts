@@ -36,4 +36,19 @@ describe('a client of the application', () => {
     const database = await openDatabase({ query: () => Promise.reject(Object.assign(new Error(), error)) });
     await expect(database.query('select')).rejects.toMatchObject(expected);
   });
+
+  it('gets one statement at a time if it is a Client of pg', async () => {
+    const steps: string[] = [];
+    const query = async (sql: string) => {
+      steps.push(`begin ${sql}`);
+      await new Promise(setImmediate);
+      steps.push(`end ${sql}`);
+      return [];
+    };
+    const client = { query, connectionParameters: {} };
+    const database = await openDatabase(client);
+    await Promise.all([database.query('one'), database.query('two')]);
+    expect(steps).toEqual(['begin one', 'end one', 'begin two', 'end two']);
+    database.close?.();
+  });
 });

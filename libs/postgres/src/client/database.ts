@@ -44,8 +44,9 @@ export async function openDatabase(access: PostgresClient | string, sessions?: '
   }
   surviveLostConnections(access);
   if (isPgPool(access)) return ownSessions(pgOpener(access));
-  const shared = sharedClient((sql, values) => access.query(sql, values));
   const pool = poolLike(access);
+  // A `Client` of `pg` has one connection, and deprecates calls that wait for it.
+  const shared = sharedClient((sql, values) => access.query(sql, values), pool ? 1 : STATEMENTS_MAX);
   if (pool && sessions === 'own') return ownSessions(pgOpener(pool));
   return pool ? untilLost(shared, new SessionPool(pgOpener(pool))) : shared;
 }
@@ -63,8 +64,11 @@ function ownSessions(open: OpenConnection): Database {
 }
 
 /** A late statement cannot be ended, so it keeps its place. Otherwise retries would use up the application's connections. */
-function sharedClient(run: (sql: string, values: string[]) => PromiseLike<unknown>): Database {
-  const limit = new ConcurrencyLimit(STATEMENTS_MAX);
+function sharedClient(
+  run: (sql: string, values: string[]) => PromiseLike<unknown>,
+  statementsMax: number = STATEMENTS_MAX,
+): Database {
+  const limit = new ConcurrencyLimit(statementsMax);
   return {
     query: (sql, values = []) =>
       inTime((signal) => limit.run(() => withoutNewTrace(async () => run(sql, [...values])), signal)).then(
