@@ -17,15 +17,7 @@ import type {
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { LoopBudget } from '../loop-budget.js';
-import {
-  currentWork,
-  endFence,
-  isInsideWork,
-  noteSignalUse,
-  runWork,
-  takeTick,
-  type Fence,
-} from './current-work.js';
+import { currentWork, endFence, noteSignalUse, runWork, takeTick, type Fence } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms, type WorkKind } from './leader-term.js';
@@ -210,7 +202,7 @@ export abstract class Leadership {
    */
   awaitElection(): Promise<unknown> | undefined {
     // Work of an ended term holds up the next one, so it would wait for itself.
-    if (!this.isUndecided || isInsideWork(this) || this.waitingCalls >= WAITING_CALLS_MAX) return undefined;
+    if (!this.isUndecided || currentWork(this) || this.waitingCalls >= WAITING_CALLS_MAX) return undefined;
     const ms = this.since === 'stepDown' ? 0 : this.patienceMs(this.since === 'start');
     if (ms === 0) return undefined;
     this.waitingCalls++;
