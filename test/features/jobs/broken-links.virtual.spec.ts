@@ -55,22 +55,12 @@ describe.each(['any node', 'a stand-in'])('a run on %s', (runner) => {
     expect(isAborted()).toBe(true);
   });
 
-  it('uses no attempt for an error that the loss may have caused', async () => {
+  it.each([0, 5_000])('uses no attempt for an error that comes %d ms after the loss', async (ms) => {
     await breakLinks();
-    firstRun.reject(new Error('the call has failed'));
     stage.cluster.heal();
+    await stage.cluster.advance(ms);
+    firstRun.reject(new Error('the call has failed'));
     await stage.until(() => stage.ticks.length === 2);
     expect(stage.ticks[1]!.id).toBe(stage.ticks[0]!.id);
-  });
-
-  it('has failed by an error that comes when the links are back', async () => {
-    await breakLinks();
-    stage.cluster.heal();
-    await stage.cluster.advance(5_000);
-    firstRun.reject(new Error('the address is wrong'));
-    await stage.cluster.advance(5_000);
-    expect(await stage.call((crons) => crons.listSchedules())).toMatchObject([
-      { last: { result: 'failed' } },
-    ]);
   });
 });

@@ -96,7 +96,8 @@ export class MethodCaller {
     };
     const abortIfLost = (): void => {
       const quorum = judgeQuorum();
-      run.pendingAbort = quorum === 'doubted' ? abort : undefined;
+      // It stays when the links are back, because the method may clean up before it throws their error.
+      if (quorum === 'doubted') run.pendingAbort = abort;
       if (quorum === 'lost') abort();
     };
     run.stopWatch = runtime.every(QUORUM_CHECK_MS, abortIfLost);
