@@ -37,7 +37,7 @@ describe('a client of the application', () => {
     await expect(database.query('select')).rejects.toMatchObject(expected);
   });
 
-  it('gets one statement at a time if it is a Client of pg', async () => {
+  it('gets one statement at a time from all its users if it is a Client of pg', async () => {
     const steps: string[] = [];
     const query = async (sql: string) => {
       steps.push(`begin ${sql}`);
@@ -46,9 +46,9 @@ describe('a client of the application', () => {
       return [];
     };
     const client = { query, connectionParameters: {} };
-    const database = await openDatabase(client);
-    await Promise.all([database.query('one'), database.query('two')]);
+    const [lease, store] = [await openDatabase(client), await openDatabase(client)];
+    await Promise.all([lease.query('one'), store.query('two')]);
     expect(steps).toEqual(['begin one', 'end one', 'begin two', 'end two']);
-    database.close?.();
+    for (const database of [lease, store]) database.close?.();
   });
 });

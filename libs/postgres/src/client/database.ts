@@ -32,6 +32,9 @@ export interface Lane {
   readonly run: <Result>(act: () => Promise<Result>) => Promise<Result>;
 }
 
+/** A `Client` of `pg` deprecates calls that wait for its connection. The lease, the store and discovery may share one. */
+const CLIENT_LIMITS = new WeakMap<PostgresClient, ConcurrencyLimit>();
+
 /**
  * Does not connect yet. `access` is a client, or a URL that the installed `pg` connects to. With `own`, a `Client` of `pg` only
  * gives its configuration, as a pool does.
@@ -45,8 +48,9 @@ export async function openDatabase(access: PostgresClient | string, sessions?: '
   surviveLostConnections(access);
   if (isPgPool(access)) return ownSessions(pgOpener(access));
   const pool = poolLike(access);
-  // A `Client` of `pg` has one connection, and deprecates calls that wait for it.
-  const shared = sharedClient((sql, values) => access.query(sql, values), pool ? 1 : STATEMENTS_MAX);
+  const limit = pool && (CLIENT_LIMITS.get(access) ?? new ConcurrencyLimit(1));
+  if (limit) CLIENT_LIMITS.set(access, limit);
+  const shared = sharedClient((sql, values) => access.query(sql, values), limit);
   if (pool && sessions === 'own') return ownSessions(pgOpener(pool));
   return pool ? untilLost(shared, new SessionPool(pgOpener(pool))) : shared;
 }
@@ -66,9 +70,8 @@ function ownSessions(open: OpenConnection): Database {
 /** A late statement cannot be ended, so it keeps its place. Otherwise retries would use up the application's connections. */
 function sharedClient(
   run: (sql: string, values: string[]) => PromiseLike<unknown>,
-  statementsMax: number = STATEMENTS_MAX,
+  limit: ConcurrencyLimit = new ConcurrencyLimit(STATEMENTS_MAX),
 ): Database {
-  const limit = new ConcurrencyLimit(statementsMax);
   return {
     query: (sql, values = []) =>
       inTime((signal) => limit.run(() => withoutNewTrace(async () => run(sql, [...values])), signal)).then(
