@@ -3,6 +3,7 @@
  * without closing it, and a fail-over may have made the server a replica.
  */
 import {
+  afterWaiting,
   answerWithin,
   BACKGROUND_RUNTIME,
   monotonicMs,
@@ -197,7 +198,7 @@ class Session {
   unlessAnswered(ms: number, act: () => void): void {
     const { answers } = this;
     if (ms === 0) act();
-    else BACKGROUND_RUNTIME.after(ms, () => void (this.answers === answers && act()));
+    else afterWaiting(ms, () => void (this.answers === answers && act()), BACKGROUND_RUNTIME);
   }
 
   private readonly countAnswer = (): void => void this.answers++;

@@ -1,3 +1,4 @@
+import { BACKGROUND_RUNTIME } from '@nest-cluster/core/engine';
 import { TIMEOUT_MS } from './errors.js';
 import { Session } from './session.js';
 
@@ -22,5 +23,21 @@ describe('the deadline of a statement', () => {
       message: 'PostgreSQL did not answer within 5000 ms',
     });
     expect(destroy).toHaveBeenCalledTimes(1);
+  });
+
+  it('leaves out the time in which the event loop was blocked (C10)', async () => {
+    const destroy = jest.fn();
+    let answer = (_result: unknown): void => undefined;
+    const query = () => new Promise((resolve) => (answer = resolve));
+    const session = new Session(() => ({ connect: async () => 1, query, destroy }), 0);
+    const statement = session.query('answered during the block');
+    const wokeAt = BACKGROUND_RUNTIME.mono() + 60_000;
+    // The fake timers know no block, so the overdue ones fire in their order while the clock stands.
+    const blocked = jest.spyOn(BACKGROUND_RUNTIME, 'mono').mockReturnValue(wokeAt);
+    jest.advanceTimersByTime(TIMEOUT_MS);
+    blocked.mockRestore();
+    answer({ rows: [] });
+    await expect(statement).resolves.toEqual([]);
+    expect(destroy).not.toHaveBeenCalled();
   });
 });

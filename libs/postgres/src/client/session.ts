@@ -1,6 +1,6 @@
 /** One connection, until its first failure. */
 import { hash, randomBytes } from 'node:crypto';
-import { BACKGROUND_RUNTIME, outsideTrace, withoutNewTrace } from '@nest-cluster/core/engine';
+import { afterWaiting, BACKGROUND_RUNTIME, outsideTrace, withoutNewTrace } from '@nest-cluster/core/engine';
 import type { Connection, OpenConnection } from './connection.js';
 import { explained, ignoreRefusal, isConnectionError, TIMEOUT_MS } from './errors.js';
 import { rowsOf, type Row } from './rows.js';
@@ -85,9 +85,9 @@ export class Session {
   }
 
   private async answer<Answer>(request: () => PromiseLike<Answer>): Promise<Answer> {
-    const callOff = BACKGROUND_RUNTIME.after(TIMEOUT_MS, () =>
-      this.end(new Error(`PostgreSQL did not answer within ${TIMEOUT_MS} ms`)),
-    );
+    // A block must not end the connections, because the other nodes would take this one for gone, and repeat its runs (C10).
+    const expire = (): void => this.end(new Error(`PostgreSQL did not answer within ${TIMEOUT_MS} ms`));
+    const callOff = afterWaiting(TIMEOUT_MS, expire, BACKGROUND_RUNTIME);
     let fail = (_reason: unknown): void => undefined;
     try {
       this.ended.throwIfAborted();
