@@ -10,7 +10,6 @@ import { LocalNode } from '../node/local-node.js';
 import { waitForOpen } from '../node/open-work.js';
 import { RUNTIME, RESOLVED_OPTIONS } from '../tokens.js';
 import { TextLogger } from '../text-logger.js';
-import { spareNewConnections } from './new-connections.js';
 
 /** Interval at which streams are looked for while Nest closes its server, in milliseconds. */
 const SWEEP_MS = 100;
@@ -60,12 +59,10 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
         this.track(raw);
         done();
       });
-    else if (server instanceof EventEmitter) {
+    else if (server instanceof EventEmitter)
       server.prependListener('request', (_request: unknown, response: ServerResponse) =>
         this.track(response),
       );
-      spareNewConnections(server, this.runtime);
-    }
   }
 
   /** Nest closes its server next, and would wait for each stream that the hooks of the application have not ended. */
