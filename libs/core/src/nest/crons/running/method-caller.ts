@@ -96,7 +96,7 @@ export class MethodCaller {
     };
     const abortIfLost = (): void => {
       const quorum = judgeQuorum();
-      // It stays when the links are back, because the method may clean up before it throws their error.
+      // The abort stays pending when the links are back, because the method may clean up before it throws their error.
       if (quorum === 'doubted') run.pendingAbort = abort;
       if (quorum === 'lost') abort();
     };
