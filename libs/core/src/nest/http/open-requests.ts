@@ -1,4 +1,5 @@
 /** Lets open HTTP requests finish before the application's modules are destroyed. Nest itself waits for them only afterwards (N2). */
+import cluster from 'node:cluster';
 import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { Inject, Injectable, type OnModuleInit, type BeforeApplicationShutdown } from '@nestjs/common';
@@ -10,6 +11,7 @@ import { LocalNode } from '../node/local-node.js';
 import { waitForOpen } from '../node/open-work.js';
 import { RUNTIME, RESOLVED_OPTIONS } from '../tokens.js';
 import { TextLogger } from '../text-logger.js';
+import { NewConnections } from './new-connections.js';
 
 /** Interval at which streams are looked for while Nest closes its server, in milliseconds. */
 const SWEEP_MS = 100;
@@ -27,6 +29,7 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
   /** The end of `shutdownTimeoutMs` on the monotonic clock. */
   private deadline = Infinity;
   private sweeping: Cancel | undefined;
+  private newConnections: NewConnections | undefined;
 
   constructor(
     @Inject(HttpAdapterHost) private readonly http: HttpAdapterHost,
@@ -53,6 +56,8 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
     // Application contexts and microservices have no adapter.
     const adapter = this.http.httpAdapter as HttpAdapterHost['httpAdapter'] | undefined;
     const server: unknown = adapter?.getHttpServer();
+    if (cluster.isWorker && server instanceof EventEmitter)
+      this.newConnections = new NewConnections(server, this.runtime);
     // Fastify has a further server for each address of a host name.
     if (adapter?.getType() === 'fastify')
       adapter.getInstance<Fastify>().addHook('onRequest', (_request, { raw }, done) => {
@@ -65,13 +70,19 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
       );
   }
 
-  /** Nest closes its server next, and would wait for each stream that the hooks of the application have not ended. */
-  beforeApplicationShutdown(): void {
+  /** Nest closes its server next. */
+  async beforeApplicationShutdown(): Promise<void> {
+    this.sweepStreams();
+    await this.newConnections?.waitUntilRead();
+  }
+
+  /** Nest would wait for each stream that the hooks of the application have not ended. */
+  private sweepStreams(): void {
     if (this.node.state === 'closed') return;
     this.sweeping?.();
     this.sweeping = this.runtime.background(SWEEP_MS, () => {
       for (const response of this.open) this.cutIfEndless(response);
-      this.beforeApplicationShutdown();
+      this.sweepStreams();
     });
   }
 
