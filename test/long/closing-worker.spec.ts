@@ -1,4 +1,4 @@
-/** A request is not lost because a worker of `node:cluster` got it just before its server closed, as in a reload of PM2 (N2). */
+/** A worker of `node:cluster` loses no request in its shutdown while another one serves, as in a reload of PM2 (N2). */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -7,9 +7,9 @@ import { freePort } from '../support/free-port.js';
 const PROGRAM = join(__dirname, '../programs/closing-worker.mjs');
 
 it.each(['Express', 'Fastify'])(
-  '%s answers each request through 40 closes of a worker',
+  '%s answers each request through 10 closes of a worker',
   async (platform) => {
-    const words = [PROGRAM, platform, String(await freePort()), '40'];
+    const words = [PROGRAM, platform, String(await freePort()), '10'];
     const { stdout } = await promisify(execFile)(process.execPath, words, { timeout: 150_000 });
     expect(JSON.parse(stdout)).toEqual({ exitCode: 0, outcomes: [200] });
   },

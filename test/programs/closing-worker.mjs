@@ -3,6 +3,7 @@ import 'reflect-metadata';
 import cluster from 'node:cluster';
 import { once } from 'node:events';
 import { createServer, get } from 'node:http';
+import { setTimeout } from 'node:timers/promises';
 import { NestFactory } from '@nestjs/core';
 import { ExpressAdapter } from '@nestjs/platform-express';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
@@ -39,10 +40,27 @@ async function load() {
 }
 
 async function closeUnderLoad() {
-  const module = { module: class App {}, imports: [ClusterModule.forRoot(isolatedCluster())] };
+  class Pool {
+    isOpen = true;
+    onModuleDestroy() {
+      this.isOpen = false;
+    }
+  }
+  // Nest calls this hook after those of `ClusterModule`.
+  class Flusher {
+    beforeApplicationShutdown() {
+      return setTimeout(20);
+    }
+  }
+  const imports = [
+    { module: class Logs {}, global: true, providers: [Flusher] },
+    ClusterModule.forRoot(isolatedCluster()),
+  ];
+  const module = { module: class App {}, imports, providers: [Pool] };
   const adapter = platform === 'Fastify' ? new FastifyAdapter() : new ExpressAdapter();
   const app = await NestFactory.create(module, adapter, { logger: false });
-  adapter.get('/', (_, response) => response.send('answered'));
+  const pool = app.get(Pool);
+  adapter.get('/', (_, response) => response.status(pool.isOpen ? 200 : 500).send());
   const server = await app.listen(port, HOST);
   await once(server, 'request');
   await app.close();

@@ -1,38 +1,59 @@
 /**
- * Finds a moment at which the server of a worker of `node:cluster` can close without a loss. As in a reload of PM2, the
- * primary sends it connections until it closes, and Node then resets each one whose first request it has not read yet.
+ * Leaves new connections to the other workers of `node:cluster`, as in a reload of PM2. The primary would send them until the
+ * server closes, so they would reach destroyed providers, and Node would reset each one whose first request it has not read yet.
  */
-import type { EventEmitter } from 'node:events';
-import type { Socket } from 'node:net';
-import type { Runtime } from '../../ports/runtime.js';
+import { Server } from 'node:net';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
 
-/** Longest wait for first requests, in milliseconds. A connection that is silent for longer was opened in advance. */
+/** Time that an accepted connection gets for its handshake and its first request, in milliseconds. */
 const FIRST_REQUEST_MS = 250;
+/** Connections are turned away for only this many milliseconds, because they wait in the primary if no other worker serves. */
+const TURN_AWAY_MS = 1_000;
 
 export class NewConnections {
-  private readonly acceptedAt = new Map<Socket, number>();
+  private readonly servers = new Set<Server>();
+  private acceptedAt = -Infinity;
+  private stopTimer: Cancel | undefined;
+  /** The servers that turn connections away, each with its own `maxConnections`. */
+  private readonly limits = new Map<Server, number>();
 
-  constructor(
-    server: EventEmitter,
-    private readonly runtime: Pick<Runtime, 'mono' | 'soon'>,
-  ) {
-    const track = (socket: Socket): void => {
-      this.acceptedAt.set(socket, runtime.mono());
-      socket.once('close', () => this.acceptedAt.delete(socket));
-    };
-    // With TLS, the first socket reads the handshake, and the second one the request.
-    server.on('connection', track).on('secureConnection', track);
+  constructor(private readonly runtime: Pick<Runtime, 'mono' | 'after' | 'background' | 'soon'>) {}
+
+  watchServer(server: unknown): void {
+    if (!(server instanceof Server) || this.servers.has(server)) return;
+    this.servers.add(server);
+    server.on('connection', () => (this.acceptedAt = this.runtime.mono()));
   }
 
-  /** It looks after each turn of the event loop, because a busy server has such a moment only now and then. */
-  async waitUntilRead(): Promise<void> {
-    const deadline = this.runtime.mono() + FIRST_REQUEST_MS;
-    while (this.hasUnread() && this.runtime.mono() < deadline)
-      await new Promise<void>((resolve) => this.runtime.soon(resolve));
+  /** Resolves when the accepted connections have had their time for a first request, or after `timeoutMs`. */
+  async turnAway(timeoutMs: number): Promise<void> {
+    const { runtime, limits } = this;
+    for (const server of this.servers) {
+      if (limits.has(server) || !returnsToPrimary(server)) continue;
+      limits.set(server, server.maxConnections);
+      server.maxConnections = 0;
+    }
+    if (limits.size === 0) return;
+    this.stopTimer?.();
+    this.stopTimer = runtime.background(TURN_AWAY_MS, () => this.acceptAgain());
+    const leftMs = Math.min(this.acceptedAt + FIRST_REQUEST_MS - runtime.mono(), timeoutMs);
+    if (leftMs > 0) await new Promise<void>((resolve) => runtime.after(leftMs, () => runtime.soon(resolve)));
   }
 
-  private hasUnread(): boolean {
-    const since = this.runtime.mono() - FIRST_REQUEST_MS;
-    return [...this.acceptedAt].some(([socket, at]) => at > since && socket.bytesRead === 0);
+  acceptAgain(): void {
+    this.stopTimer?.();
+    for (const [server, limit] of this.limits) server.maxConnections = limit;
+    this.limits.clear();
   }
+}
+
+/** A server with a socket of its own, as on Windows, would close a connection beyond its limit. */
+function returnsToPrimary(server: Server): boolean {
+  const handle: unknown = Reflect.get(server, '_handle');
+  return (
+    typeof handle === 'object' &&
+    handle !== null &&
+    !('fd' in handle) &&
+    Reflect.get(server, 'dropMaxConnection') !== true
+  );
 }

@@ -29,7 +29,7 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
   /** The end of `shutdownTimeoutMs` on the monotonic clock. */
   private deadline = Infinity;
   private sweeping: Cancel | undefined;
-  private newConnections: NewConnections | undefined;
+  private readonly newConnections: NewConnections | undefined;
 
   constructor(
     @Inject(HttpAdapterHost) private readonly http: HttpAdapterHost,
@@ -37,6 +37,7 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
+    this.newConnections = cluster.isWorker ? new NewConnections(runtime) : undefined;
     // `leave()` destroys no module, and is often called by a request.
     const awaited = (): ServerResponse[] =>
       node.shutdown.hasBegun ? [...this.open].filter(endsByItself) : [];
@@ -47,8 +48,16 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
         for (const response of this.open) this.closeAfter(response);
       },
       drain: wait,
-      settle: wait,
-      closed: () => this.sweeping?.(),
+      settle: async (timeoutMs) => {
+        if (!this.newConnections || !node.shutdown.hasBegun) return wait(timeoutMs);
+        const end = runtime.mono() + timeoutMs;
+        await this.newConnections.turnAway(timeoutMs / 2);
+        return wait(Math.max(Math.ceil(end - runtime.mono()), 0));
+      },
+      closed: () => {
+        this.sweeping?.();
+        this.newConnections?.acceptAgain();
+      },
     });
   }
 
@@ -56,11 +65,11 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
     // Application contexts and microservices have no adapter.
     const adapter = this.http.httpAdapter as HttpAdapterHost['httpAdapter'] | undefined;
     const server: unknown = adapter?.getHttpServer();
-    if (cluster.isWorker && server instanceof EventEmitter)
-      this.newConnections = new NewConnections(server, this.runtime);
+    this.newConnections?.watchServer(server);
     // Fastify has a further server for each address of a host name.
     if (adapter?.getType() === 'fastify')
       adapter.getInstance<Fastify>().addHook('onRequest', (_request, { raw }, done) => {
+        this.newConnections?.watchServer(Reflect.get(raw.req.socket, 'server'));
         this.track(raw);
         done();
       });
@@ -70,10 +79,10 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
       );
   }
 
-  /** Nest closes its server next. */
+  /** Nest closes its server next. After slow hooks, the server has accepted connections again. */
   async beforeApplicationShutdown(): Promise<void> {
     this.sweepStreams();
-    await this.newConnections?.waitUntilRead();
+    await this.newConnections?.turnAway(Infinity);
   }
 
   /** Nest would wait for each stream that the hooks of the application have not ended. */
