@@ -15,3 +15,9 @@ it.each(['Express', 'Fastify'])(
   },
   160_000,
 );
+
+it('a worker answers a request with an unread body, and a message that comes while it waits for a connection', async () => {
+  const words = [join(__dirname, '../programs/worker-calls.mjs'), String(await freePort())];
+  const { stdout } = await promisify(execFile)(process.execPath, words, { timeout: 60_000 });
+  expect(JSON.parse(stdout)).toEqual({ status: 200, answer: 'placed' });
+}, 70_000);

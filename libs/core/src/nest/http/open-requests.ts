@@ -48,12 +48,8 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
         for (const response of this.open) this.closeAfter(response);
       },
       drain: wait,
-      settle: async (timeoutMs) => {
-        if (!this.newConnections || !node.shutdown.hasBegun) return wait(timeoutMs);
-        const end = runtime.mono() + timeoutMs;
-        await this.newConnections.turnAway(timeoutMs / 2);
-        return wait(Math.max(Math.ceil(end - runtime.mono()), 0));
-      },
+      turnAway: (timeoutMs) => node.shutdown.hasBegun && this.newConnections?.turnAway(timeoutMs / 2),
+      settle: wait,
       closed: () => {
         this.sweeping?.();
         this.newConnections?.acceptAgain();
@@ -69,7 +65,8 @@ export class OpenRequests implements OnModuleInit, BeforeApplicationShutdown {
     // Fastify has a further server for each address of a host name.
     if (adapter?.getType() === 'fastify')
       adapter.getInstance<Fastify>().addHook('onRequest', (_request, { raw }, done) => {
-        this.newConnections?.watchServer(Reflect.get(raw.req.socket, 'server'));
+        // A request has no socket if a middleware has stopped reading its body.
+        this.newConnections?.watchServer((raw.req.socket as { readonly server?: unknown } | null)?.server);
         this.track(raw);
         done();
       });

@@ -4,7 +4,7 @@
  *
  *   state       next                  stages
  *   member      draining, leaving
- *   draining    drained               drain, unseat, handOver, settle
+ *   draining    drained               drain, unseat, handOver, turnAway, settle
  *   drained     leaving               finish, at a shutdown
  *   leaving     left                  release, stop, flush
  */
@@ -20,6 +20,7 @@ const DRAINING = [
   ['drain', 0.5],
   ['unseat', 0.75],
   ['handOver', 1],
+  ['turnAway', 1],
   ['settle', 1],
 ] as const;
 

@@ -66,6 +66,8 @@ export interface Stages {
   readonly unseat?: Step;
   /** Work is aborted and awaited, and moves to other nodes. */
   readonly handOver?: Step;
+  /** New connections go to other processes, and the accepted ones get time for their first call. */
+  readonly turnAway?: Step;
   /** Calls that arrived meanwhile finish. Then Nest destroys the application's modules, and closes its servers. */
   readonly settle?: Step;
   /** Calls that began while Nest closed the application finish, such as those of `handleDisconnect`. */
