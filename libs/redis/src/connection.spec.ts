@@ -1,3 +1,4 @@
+import { BACKGROUND_RUNTIME } from '@nest-cluster/core/engine';
 import { RedisConnection } from './connection.js';
 
 beforeEach(() => jest.useFakeTimers());
@@ -20,4 +21,30 @@ it('closes a connection that is not established in time, and sends a later reque
     'answer 1',
   ]);
   expect(closed).toEqual([0]);
+});
+
+it('leaves a blocked event loop out of the time for which the server may stay silent (C10)', async () => {
+  const close = jest.fn();
+  const stayOpen = () => new Promise<never>(() => undefined);
+  const client = {
+    connected: Promise.resolve(),
+    eval: stayOpen,
+    evalSha: stayOpen,
+    subscribe: stayOpen,
+    close,
+  };
+  const abort = new AbortController();
+  const result = new RedisConnection(() => client, 1_000).run('', [], [], abort.signal).catch(String);
+  await jest.advanceTimersByTimeAsync(0);
+  abort.abort();
+  await result;
+  // The fake timers know no block, so the overdue ones fire in their order while the clock stands.
+  const wokeAt = BACKGROUND_RUNTIME.mono() + 60_000;
+  const blocked = jest.spyOn(BACKGROUND_RUNTIME, 'mono').mockReturnValue(wokeAt);
+  jest.advanceTimersByTime(1_000);
+  expect(close).not.toHaveBeenCalled();
+  blocked.mockImplementation(() => wokeAt + performance.now());
+  jest.advanceTimersByTime(5_000);
+  blocked.mockRestore();
+  expect(close).toHaveBeenCalledTimes(1);
 });
