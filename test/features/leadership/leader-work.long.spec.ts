@@ -21,6 +21,7 @@ const WRITE_MS = 200;
 const BURST = 15;
 /** A pause depends on when the lease was last renewed, and on when the next tick is due. */
 const PHASE_MS = 2_000;
+const AROUND_MS = 6_000;
 const PATIENCE_MS = 120_000;
 const STORY_MS = 900_000;
 
@@ -223,7 +224,11 @@ async function playStory(backend: Backend): Promise<void> {
     `${backend}: ${count('tick')} runs, ${count('merged')} ticks merged, ${count('interrupted')} interrupted, ${fleet.orders.size} orders. ` +
       `Pauses after a kill between runs and during one: ${pauses.join(' and ')} ms, on ${LAST_RELEASE} ${formerPauses.join(' and ')} ms\n`,
   );
-  expect(findRepeats(fleet.list('tick'))).toEqual([]);
+  // The journal is deleted, so a failure must show what has happened around the tick.
+  const story = fleet.list('tick', 'merged', 'interrupted', 'begin', 'end', 'killed', 'log');
+  const listAround = ({ value }: Line): Line[] =>
+    story.filter(({ at }) => Math.abs(at - Number(value)) < AROUND_MS);
+  expect(findRepeats(fleet.list('tick')).map(listAround)).toEqual([]);
   expect(fleet.list('tick').filter(({ value, at }) => !(Number(value) <= at))).toEqual([]);
   expect(findOverlaps(fleet.list('begin', 'poll', 'end', 'killed'))).toEqual([]);
   expect(Math.max(...pauses)).toBeLessThanOrEqual(Math.max(...formerPauses) + PHASE_MS);
