@@ -35,7 +35,7 @@ class Work {
   }
 
   async tick() {
-    // A `@Cron()` gets no tick. That of the last release is never late, and a later release names it in the status of the job.
+    // A `@Cron()` gets no tick. That of the last release is taken from the clock, and a later release names it in the status of the job.
     const job = this.crons.list().find(({ name }) => name === 'Work.tick');
     note('tick', FORMER ? Math.floor(Date.now() / SECOND_MS) * SECOND_MS : job.running.scheduledAt);
     if (!hangs) return;

@@ -222,6 +222,27 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
     expect(runs).toEqual([7, 33]);
   });
 
+  it.each([false, true])(
+    'runs a tick once if the timer of Nest misses its next time, with waitForCompletion %s',
+    async (waitForCompletion) => {
+      const job = findCron(await start({ waitForCompletion }));
+      const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined);
+      // Nest's timer is on the real clock, so these are its steps at a tick. The process stands still while it computes the next time.
+      void job.stop();
+      job.lastExecution = new Date();
+      jest.spyOn(job.cronTime, 'getTimeout').mockReturnValueOnce(-10);
+      job.start();
+      await job.fireOnTick();
+      await advanceTo(5);
+      const warnings = warn.mock.calls.join();
+      warn.mockRestore();
+      expect(warnings).toContain('Executing immediately');
+      expect(runs).toEqual([0]);
+      await job.fireOnTick();
+      expect(runs).toEqual([0, 5]);
+    },
+  );
+
   it('runs once for fireOnTick(), on any node', async () => {
     const cluster = await stage.start([defineCron()], { now: before(60_000) });
     for (const node of [cluster.leader!, stage.followers[0]!]) {

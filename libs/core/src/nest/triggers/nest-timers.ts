@@ -232,7 +232,12 @@ export class NestTimers {
     };
     const [start, setTime] = [job.start.bind(job), job.setTime.bind(job)];
     job.start = () => {
+      const seen = timer.lastDate ?? null;
+      const isTicking = (job.lastDate() ?? null) !== seen;
       start();
+      // A late timer that has missed its next time fires for that in `start()`. Its own tick follows with the same date, and is no
+      // call of the application. With `waitForCompletion`, `cron` drops that tick.
+      if (isTicking && !waitForCompletion) timer.lastDate = seen;
       if (!isOffered) begin(true);
     };
     job.setTime = (time) => {
