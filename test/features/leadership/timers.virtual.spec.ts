@@ -222,26 +222,50 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
     expect(runs).toEqual([7, 33]);
   });
 
-  it.each([false, true])(
-    'runs a tick once if the timer of Nest misses its next time, with waitForCompletion %s',
-    async (waitForCompletion) => {
+  /** Nest's timer is on the real clock, so these are its steps at a tick. It has missed its next time by `missedMs`, if that is given. */
+  const fireTimer = async (job: ReturnType<typeof findCron>, missedMs?: number): Promise<string> => {
+    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined);
+    void job.stop();
+    job.lastExecution = new Date();
+    if (missedMs) jest.spyOn(job.cronTime, 'getTimeout').mockReturnValueOnce(-missedMs);
+    job.start();
+    const warnings = warn.mock.calls.join();
+    warn.mockRestore();
+    await job.fireOnTick();
+    return warnings;
+  };
+
+  describe.each([false, true])('with waitForCompletion %s', (waitForCompletion) => {
+    it.each([
+      ['leader', 10, 'Executing immediately'],
+      ['follower', 10, 'Executing immediately'],
+      ['leader', 900, 'Skipping execution'],
+    ])(
+      'runs a tick once if the timer of the %s misses its next time by %i ms',
+      async (role, missedMs, warning) => {
+        const leader = await start({ waitForCompletion }, 3);
+        const job = findCron(role === 'leader' ? leader : stage.followers[0]!);
+        expect(await fireTimer(job, missedMs)).toContain(warning);
+        await advanceTo(5);
+        expect(runs).toEqual([0]);
+        await job.fireOnTick();
+        await advanceTo(6);
+        expect(runs).toEqual([0, 5]);
+      },
+    );
+
+    it('runs for fireOnTick() after the timer has fired during such a run', async () => {
       const job = findCron(await start({ waitForCompletion }));
-      const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined);
-      // Nest's timer is on the real clock, so these are its steps at a tick. The process stands still while it computes the next time.
-      void job.stop();
-      job.lastExecution = new Date();
-      jest.spyOn(job.cronTime, 'getTimeout').mockReturnValueOnce(-10);
-      job.start();
-      await job.fireOnTick();
+      await advanceTo(1);
+      work = () => stage.sleep(2_000);
+      void job.fireOnTick();
+      await fireTimer(job);
       await advanceTo(5);
-      const warnings = warn.mock.calls.join();
-      warn.mockRestore();
-      expect(warnings).toContain('Executing immediately');
-      expect(runs).toEqual([0]);
-      await job.fireOnTick();
-      expect(runs).toEqual([0, 5]);
-    },
-  );
+      void job.fireOnTick();
+      await advanceTo(9);
+      expect(runs).toEqual([0, 1, 5]);
+    });
+  });
 
   it('runs once for fireOnTick(), on any node', async () => {
     const cluster = await stage.start([defineCron()], { now: before(60_000) });
@@ -250,6 +274,40 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
       await cluster.advance(1_000);
     }
     expect(runs).toHaveLength(2);
+  });
+
+  it.each([
+    ['mesh', 1],
+    ['mesh', 3],
+    ['engine', 1],
+    ['engine', 3],
+  ] as const)(
+    'runs for fireOnTick() in onApplicationBootstrap, on the %s with %i nodes',
+    async (backend, nodes) => {
+      @Injectable()
+      class Starter {
+        constructor(private readonly registry: SchedulerRegistry) {}
+
+        async onApplicationBootstrap(): Promise<void> {
+          await this.registry.getCronJob('job').fireOnTick();
+        }
+      }
+      const providers = (name: string) => (name === 'node-1' ? [defineCron(), Starter] : [defineCron()]);
+      const names = ['node-1', 'node-2', 'node-3'].slice(0, nodes);
+      const cluster = await stage.start(providers, { backend, nodes: names, now: before(60_000) });
+      await cluster.advance(5_000);
+      expect(runs).toHaveLength(1);
+    },
+  );
+
+  it('runs a tick once after its timer was deleted and added again', async () => {
+    const node = await start();
+    const job = findCron(node);
+    node.get(SchedulerRegistry).deleteCronJob('job');
+    node.get(SchedulerRegistry).addCronJob('job', job);
+    await fireTimer(job);
+    await advanceTo(5);
+    expect(runs).toEqual([0]);
   });
 
   it('keeps a tick of maintenance mode through the restart that ends it', async () => {

@@ -6,7 +6,6 @@ import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import type { Runtime } from '../../ports/runtime.js';
 import { codeOf, isObject, isRecord } from '../../ports/unknown-value.js';
 import { endOf } from '../application-call.js';
-import { zoneOfOffset } from '../crons/timing/cron-expression.js';
 import { describeRecurrence } from '../crons/timing/recurrence.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
@@ -33,6 +32,7 @@ import {
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
+import { readTiming, watchFiring, type NestCronJob } from './nest-cron-job.js';
 import { RunRequests, type TimedMethod } from './run-requests.js';
 import { Timeouts } from './timeouts.js';
 import { TimerJobs, type Timer } from './timer-jobs.js';
@@ -41,22 +41,10 @@ import { TimerJobs, type Timer } from './timer-jobs.js';
 const KINDS = [undefined, 'cron', 'timeout', 'interval'] as const;
 /** The next tick of a shorter interval replaces a skipped one, so it needs no record. In milliseconds. */
 const RECORDED_MS = 60_000;
-/** A date is an interval whose second tick never comes. */
-const NEVER_MS = 1e13;
-
-interface NestCronJob {
-  readonly cronTime: { readonly source: unknown; readonly timeZone?: string; readonly utcOffset?: number };
-  /** `running` before version 4 of `cron`. */
-  readonly isActive?: boolean;
-  readonly running?: boolean;
-  readonly runOnce?: boolean;
-  lastDate(): Date | null;
-  start(): void;
-  setTime(time: unknown): void;
-}
 
 interface Registry {
   doesExist(type: 'cron' | 'interval' | 'timeout', name: string): boolean;
+  addCronJob(name: string, job: NestCronJob): void;
   getCronJob(name: string): NestCronJob;
   getInterval(name: string): object;
 }
@@ -73,7 +61,7 @@ interface NestTimer extends Target {
   readonly options: Readonly<Record<string, unknown>>;
   /** A job runs its ticks. */
   isRecorded: boolean;
-  lastDate?: Date | null;
+  isAsked?: () => boolean;
   /** The number of its recorded runs that are under way. */
   runs: number;
 }
@@ -105,6 +93,7 @@ export class NestTimers {
     const findAll = (name: string): object[] =>
       [...instances].filter((each) => Object.hasOwn(prototypeOf(each), name));
     this.registries = findAll('getCronJobs').filter((each): each is Registry => 'doesExist' in each);
+    for (const registry of this.registries) this.watchMounts(registry);
     const explorers = findAll('lookupSchedulers') as OnModuleInit[];
     const targets = [...instances].flatMap(listTimedMethods);
     // A tick that looks like a call must not ask the leader for a further run.
@@ -130,6 +119,16 @@ export class NestTimers {
   /** Nest mounts its timers after this, so they owe their ticks from now on. */
   noteStart(): void {
     this.since ||= this.runtime.mono();
+  }
+
+  /** A bootstrap hook may call `fireOnTick()` before the node opens. */
+  private watchMounts(registry: Registry): void {
+    const add = registry.addCronJob.bind(registry);
+    registry.addCronJob = (name, job) => {
+      add(name, job);
+      const timer = this.timers.find(({ kind, entry }) => kind === 'cron' && entry === name);
+      if (timer) timer.isAsked ??= watchFiring(job);
+    };
   }
 
   private createTick(target: Target): () => unknown {
@@ -167,16 +166,9 @@ export class NestTimers {
   private takeTick(timer: NestTimer): unknown {
     const { kind, name } = timer;
     const call = (): Promise<unknown> => this.callAndReport(timer);
-    const registry = this.findRegistry(timer);
     if (kind === 'timeout')
       return this.timeouts.runOnce(name, this.findElection(timer), () => this.findRegistry(timer) && call());
-    if (kind === 'cron' && registry) {
-      // Only the timer changes `lastDate()`. Any other call is a `fireOnTick()` of the application.
-      const [before = null, last] = [timer.lastDate, registry.getCronJob(timer.entry).lastDate() ?? null];
-      timer.lastDate = last;
-      const isBusy = timer.runs > 0 && Boolean(timer.options['waitForCompletion']);
-      if (last === before) return this.node.isOpen && !isBusy ? call() : undefined;
-    }
+    if (timer.isAsked?.()) return timer.runs > 0 && timer.options['waitForCompletion'] ? undefined : call();
     return !timer.isRecorded && this.node.isOpen && mayWork(this.findElection(timer)) ? call() : undefined;
   }
 
@@ -213,7 +205,8 @@ export class NestTimers {
 
   private takeCron(timer: NestTimer, job: NestCronJob): void {
     // A job for one date stops itself at that date.
-    const isActive = (): boolean => Boolean((job.isActive ?? job.running) || (job.runOnce && job.lastDate()));
+    const isActive = (): boolean =>
+      Boolean((job.isActive ?? job.running) || (job.runOnce && job.lastExecution));
     const { disabled, threshold, initialDelay, waitForCompletion } = timer.options;
     let setTiming: ReturnType<TimerJobs['add']> | undefined;
     let isOffered = false;
@@ -232,12 +225,7 @@ export class NestTimers {
     };
     const [start, setTime] = [job.start.bind(job), job.setTime.bind(job)];
     job.start = () => {
-      const seen = timer.lastDate ?? null;
-      const isTicking = (job.lastDate() ?? null) !== seen;
       start();
-      // A late timer that has missed its next time fires for that in `start()`. Its own tick follows with the same date, and is no
-      // call of the application. With `waitForCompletion`, `cron` drops that tick.
-      if (isTicking && !waitForCompletion) timer.lastDate = seen;
       if (!isOffered) begin(true);
     };
     job.setTime = (time) => {
@@ -297,15 +285,4 @@ function replaceMethod({ instance, key }: Target, value: () => unknown): () => v
   Reflect.defineProperty(instance, key, { value, configurable: true, writable: true });
   return () =>
     void (before ? Reflect.defineProperty(instance, key, before) : Reflect.deleteProperty(instance, key));
-}
-
-function readTiming({ cronTime }: NestCronJob): Pick<Timer, 'expression' | 'timeZone'> {
-  const { source, timeZone, utcOffset } = cronTime;
-  return {
-    expression: typeof source === 'string' ? source : describeRecurrence(NEVER_MS, Number(source)),
-    timeZone:
-      typeof utcOffset === 'number'
-        ? zoneOfOffset(utcOffset)
-        : (timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone),
-  };
 }
