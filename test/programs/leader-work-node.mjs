@@ -18,6 +18,7 @@ import {
   OnLeadershipAcquired,
   OnStoreWritten,
 } from '@nest-cluster/core';
+import { CronTime } from 'cron';
 
 const { JOURNAL, FORMER, CLUSTER_NODE_NAME: node } = process.env;
 const [SECOND_MS, POLL_MS, SHIP_MS] = [1_000, 100, 60];
@@ -29,15 +30,24 @@ const note = (deed, value) =>
 let hangs = false;
 let polls = 0;
 
+/** The times for which Nest's timer was set. It is set for the next tick before it fires, and it may fire late. */
+const times = [];
+const sendAt = Reflect.get(CronTime.prototype, 'sendAt');
+CronTime.prototype.sendAt = function (...args) {
+  const time = sendAt.apply(this, args);
+  if (Number(time) !== times.at(-1)) times.push(Number(time));
+  return time;
+};
+
 class Work {
   constructor(leadership, crons) {
     Object.assign(this, { leadership, crons });
   }
 
   async tick() {
-    // A `@Cron()` gets no tick. That of the last release is taken from the clock, and a later release names it in the status of the job.
+    // A `@Cron()` gets no tick. The last release follows Nest's timer. A later one names the tick in the status, unless the run is stray.
     const job = this.crons.list().find(({ name }) => name === 'Work.tick');
-    note('tick', FORMER ? Math.floor(Date.now() / SECOND_MS) * SECOND_MS : job.running.scheduledAt);
+    note('tick', FORMER ? times.at(-2) : job.running?.scheduledAt);
     if (!hangs) return;
     note('hang');
     await new Promise(() => undefined);
