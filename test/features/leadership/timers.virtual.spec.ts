@@ -12,7 +12,7 @@ import {
 } from '@nest-cluster/core';
 import type { Runtime } from '@nest-cluster/core/internal';
 import type { TestNode } from '@nest-cluster/testing';
-import { CronTime } from 'cron';
+import { CronJob, CronTime } from 'cron';
 import { until } from '../../support/until.js';
 import { BACKENDS, stage } from './leader-work.fixture.js';
 
@@ -310,6 +310,33 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
     expect(runs).toEqual([0]);
   });
 
+  it('runs for fireOnTick() after a wrapper of the application has dropped ticks', async () => {
+    const job = findCron(await start());
+    const pause = jest.spyOn(job, 'fireOnTick').mockResolvedValue();
+    for (let tick = 0; tick < 3; tick++) await fireTimer(job);
+    pause.mockRestore();
+    await fireTimer(job);
+    await advanceTo(5);
+    await job.fireOnTick();
+    expect(runs).toEqual([0, 5]);
+  });
+
+  it('runs beside a provider that has some methods of SchedulerRegistry', async () => {
+    @Injectable()
+    class Facade {
+      doesExist(): boolean {
+        return true;
+      }
+
+      getCronJobs(): string[] {
+        return [];
+      }
+    }
+    await stage.start([Facade, defineCron()], { nodes: 1, now: before(1_000) });
+    await advanceTo(5);
+    expect(runs).toEqual([0]);
+  });
+
   it('keeps a tick of maintenance mode through the restart that ends it', async () => {
     const env = jest.replaceProperty(process, 'env', { ...process.env, CLUSTER_HOLD_WORK: 'true' });
     const cluster = await stage.start([defineCron()], {
@@ -358,6 +385,40 @@ describe('L15: a leader-only @Interval()', () => {
     await cluster.advance(120_000);
     expect(runs).toHaveLength(1);
   });
+});
+
+it.each([
+  [
+    '@Cron()',
+    () => Cron('* * * * *', { name: 'job' }),
+    (registry: SchedulerRegistry) => {
+      registry.deleteCronJob('job');
+      registry.addCronJob('job', new CronJob('* * * * *', () => undefined, null, true));
+    },
+  ],
+  [
+    '@Interval()',
+    () => Interval('job', 60_000),
+    (registry: SchedulerRegistry) => {
+      registry.deleteInterval('job');
+      registry.addInterval(
+        'job',
+        setInterval(() => undefined, 60_000),
+      );
+    },
+  ],
+])('L15: a leader-only %s ends if a bootstrap hook replaces its timer', async (_name, decorator, replace) => {
+  @Injectable()
+  class Starter {
+    constructor(private readonly registry: SchedulerRegistry) {}
+
+    onApplicationBootstrap(): void {
+      replace(this.registry);
+    }
+  }
+  const cluster = await stage.start([defineJob(decorator(), LeaderOnly()), Starter], { nodes: 1 });
+  await cluster.advance(130_000);
+  expect(runs).toEqual([]);
 });
 
 it('L15: a leader-only @Timeout() runs on the first leader, and again only on a process that started later', async () => {

@@ -35,12 +35,15 @@ export function readTiming({ cronTime }: NestCronJob): Pick<Timer, 'expression' 
  */
 export function watchFiring(job: NestCronJob): () => boolean {
   const fire = job.fireOnTick.bind(job);
-  let [last, due, isAsked] = [job.lastExecution, 0, false];
+  let [last, due, isSameTurn, isAsked] = [job.lastExecution, 0, false, false];
   Object.defineProperty(job, 'lastExecution', {
     get: () => last,
     set: (date: Date) => {
       last = date;
-      due++;
+      // The application may have wrapped `fireOnTick()`, and dropped the calls of earlier ticks.
+      due = isSameTurn ? due + 1 : 1;
+      isSameTurn = true;
+      void Promise.resolve().then(() => (isSameTurn = false));
     },
   });
   job.fireOnTick = () => {

@@ -2,7 +2,7 @@
  * `@Cron()`, `@Interval()` and `@Timeout()` with `@LeaderOnly()`. Nest keeps its timer and its entry in `SchedulerRegistry`, which say
  * whether and when the method is due. The timer gets a function of ours in place of the method, so a tick never looks like a call.
  */
-import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleInit } from '@nestjs/common';
 import type { Runtime } from '../../ports/runtime.js';
 import { codeOf, isObject, isRecord } from '../../ports/unknown-value.js';
 import { endOf } from '../application-call.js';
@@ -44,7 +44,6 @@ const RECORDED_MS = 60_000;
 
 interface Registry {
   doesExist(type: 'cron' | 'interval' | 'timeout', name: string): boolean;
-  addCronJob(name: string, job: NestCronJob): void;
   getCronJob(name: string): NestCronJob;
   getInterval(name: string): object;
 }
@@ -61,6 +60,9 @@ interface NestTimer extends Target {
   readonly options: Readonly<Record<string, unknown>>;
   /** A job runs its ticks. */
   isRecorded: boolean;
+  /** What Nest has mounted. The application may put a timer of its own under the same name. */
+  job?: NestCronJob;
+  handle?: object;
   isAsked?: () => boolean;
   /** The number of its recorded runs that are under way. */
   runs: number;
@@ -92,8 +94,17 @@ export class NestTimers {
     if (this.offered !== this.leadership || this.registries) return;
     const findAll = (name: string): object[] =>
       [...instances].filter((each) => Object.hasOwn(prototypeOf(each), name));
-    this.registries = findAll('getCronJobs').filter((each): each is Registry => 'doesExist' in each);
-    for (const registry of this.registries) this.watchMounts(registry);
+    this.registries = findAll('getCronJobs').filter((each): each is Registry =>
+      ['doesExist', 'getCronJob', 'getInterval'].every((name) => name in each),
+    );
+    for (const orchestrator of findAll('mountCron') as OnApplicationBootstrap[]) {
+      const mount = orchestrator.onApplicationBootstrap.bind(orchestrator);
+      orchestrator.onApplicationBootstrap = (): unknown => {
+        const result: unknown = mount();
+        for (const timer of this.timers) this.noteMount(timer);
+        return result;
+      };
+    }
     const explorers = findAll('lookupSchedulers') as OnModuleInit[];
     const targets = [...instances].flatMap(listTimedMethods);
     // A tick that looks like a call must not ask the leader for a further run.
@@ -121,14 +132,14 @@ export class NestTimers {
     this.since ||= this.runtime.mono();
   }
 
-  /** A bootstrap hook may call `fireOnTick()` before the node opens. */
-  private watchMounts(registry: Registry): void {
-    const add = registry.addCronJob.bind(registry);
-    registry.addCronJob = (name, job) => {
-      add(name, job);
-      const timer = this.timers.find(({ kind, entry }) => kind === 'cron' && entry === name);
-      if (timer) timer.isAsked ??= watchFiring(job);
-    };
+  /** A later bootstrap hook may fire or replace the timer before the node opens. */
+  private noteMount(timer: NestTimer): void {
+    const registry = this.findRegistry(timer);
+    if (registry && timer.kind === 'interval') timer.handle ??= registry.getInterval(timer.entry);
+    if (registry && timer.kind === 'cron') {
+      timer.job ??= registry.getCronJob(timer.entry);
+      timer.isAsked ??= watchFiring(timer.job);
+    }
   }
 
   private createTick(target: Target): () => unknown {
@@ -186,13 +197,12 @@ export class NestTimers {
 
   /** Only what Nest has mounted counts, so a process with `cronJobs: false` or without `ScheduleModule` offers nothing. */
   private takeOver(timer: NestTimer): void {
-    const registry = this.findRegistry(timer);
-    if (registry === undefined) return;
-    if (timer.kind === 'cron') return this.takeCron(timer, registry.getCronJob(timer.entry));
+    const { job, handle } = timer;
+    if (this.findRegistry(timer) === undefined) return;
+    if (job) return this.takeCron(timer, job);
     this.offer(timer);
     const everyMs = Math.round(Number(timer.options['timeout']));
-    if (timer.kind === 'timeout' || !(everyMs >= RECORDED_MS)) return;
-    const handle = registry.getInterval(timer.entry);
+    if (!handle || !(everyMs >= RECORDED_MS)) return;
     const isActive = (): boolean =>
       this.findRegistry(timer)?.getInterval(timer.entry) === handle && !Reflect.get(handle, '_destroyed');
     this.record(timer, {
