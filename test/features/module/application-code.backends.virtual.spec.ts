@@ -354,6 +354,7 @@ describe('the bootstrap hooks (N10)', () => {
     endHook?.();
     await cluster.finish(Promise.all([started, calls]));
     await cluster.advance(1_000);
-    expect(kinds.sort()).toEqual(['forwarded', 'job', 'message', 'sweep']);
+    // The direct call has run at once, and `fireOnTick()` has waited for the hook.
+    expect(kinds.sort()).toEqual(['forwarded', 'job', 'message', 'sweep', 'sweep']);
   });
 });

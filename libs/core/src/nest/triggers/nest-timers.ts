@@ -31,6 +31,7 @@ import {
 } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
+import { TextLogger } from '../text-logger.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { readTiming, watchFiring, type NestCronJob } from './nest-cron-job.js';
 import { RunRequests, type TimedMethod } from './run-requests.js';
@@ -64,6 +65,8 @@ interface NestTimer extends Target {
   job?: NestCronJob;
   handle?: object;
   isAsked?: () => boolean;
+  /** The application has fired it before the bootstrap hooks had ended, so its run waits for them (N10). */
+  isOwed?: boolean;
   /** The number of its recorded runs that are under way. */
   runs: number;
 }
@@ -179,7 +182,11 @@ export class NestTimers {
     const call = (): Promise<unknown> => this.callAndReport(timer);
     if (kind === 'timeout')
       return this.timeouts.runOnce(name, this.findElection(timer), () => this.findRegistry(timer) && call());
-    if (timer.isAsked?.()) return timer.runs > 0 && timer.options['waitForCompletion'] ? undefined : call();
+    if (timer.isAsked?.()) {
+      timer.isOwed = !this.node.isOpen;
+      const isBusy = timer.runs > 0 && Boolean(timer.options['waitForCompletion']);
+      return timer.isOwed || isBusy ? undefined : call();
+    }
     return !timer.isRecorded && this.node.isOpen && mayWork(this.findElection(timer)) ? call() : undefined;
   }
 
@@ -198,6 +205,7 @@ export class NestTimers {
   /** Only what Nest has mounted counts, so a process with `cronJobs: false` or without `ScheduleModule` offers nothing. */
   private takeOver(timer: NestTimer): void {
     const { job, handle } = timer;
+    if (timer.isOwed) void this.callAfterOpening(timer);
     if (this.findRegistry(timer) === undefined) return;
     if (job) return this.takeCron(timer, job);
     this.offer(timer);
@@ -211,6 +219,14 @@ export class NestTimers {
       since: this.since,
       isActive,
     });
+  }
+
+  private async callAfterOpening(timer: NestTimer): Promise<void> {
+    // The other parts of the node open in this turn.
+    await Promise.resolve();
+    await this.callAndReport(timer).catch((error: unknown) =>
+      new TextLogger('ClusterLeadership').reportFailure(`${timer.label} failed after fireOnTick()`, error),
+    );
   }
 
   private takeCron(timer: NestTimer, job: NestCronJob): void {
