@@ -46,7 +46,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'if (!isWriteMark(mark)',
     to: '$& || PLANTED',
     fault: 'a message overtakes a write',
-    seed: 1,
+    seed: 74,
   },
   'a crashed run leaves no row': {
     file: 'protocol/src/jobs/ended-runs.ts',
@@ -67,7 +67,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'const doubtful =',
     to: 'if (PLANTED && !this.log.isInUse) return { runs: [], next: null, keptSince: this.clock.now(), notKept }; $&',
     fault: 'the history claims a gap without a cause',
-    seed: 1,
+    seed: 12,
   },
   'dropped ticks emit no event': {
     file: `${NEST}/crons/running/cron-jobs.ts`,
@@ -102,7 +102,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'if (registers) registers.awaitCopy',
     to: 'if (registers && !PLANTED) registers.awaitCopy',
     fault: 'a ready store lacks an update',
-    seed: 1,
+    seed: 4,
   },
   'a new leader gets no event': {
     file: `${NEST}/leadership/cluster-leadership.ts`,
@@ -144,7 +144,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'concurrencyPerKey ?? concurrency',
     to: 'PLANTED ? concurrency : ($&)',
     fault: 'a key exceeds its slots',
-    seed: 90,
+    seed: 100,
   },
   'no schedule is parked': {
     file: `${NEST}/crons/storing/indexed/keys/bays.ts`,
@@ -193,21 +193,21 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: "if (reason === 'cancelled' || reason",
     to: "if (PLANTED || reason === 'cancelled' || reason",
     fault: 'is left unfinished',
-    seed: 1,
+    seed: 11,
   },
   'a handler has no further attempts': {
     file: RETRIES,
     from: 'if (isFurther &&',
     to: 'if (isFurther && PLANTED) return false; $&',
     fault: 'given up with attempts left',
-    seed: 1,
+    seed: 177,
   },
   'a tick is too late by default': {
     file: 'protocol/src/jobs/lateness.ts',
     from: 'ON_TIME_MS : Infinity',
     to: 'ON_TIME_MS : PLANTED ? 1_000 : Infinity',
     fault: 'dropped against its options',
-    seed: 1,
+    seed: 5,
   },
   'a tick gets an extra attempt': {
     file: RETRIES,
@@ -221,7 +221,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'return record.isPaused',
     to: '$& && !PLANTED',
     fault: 'a paused job runs',
-    seed: 689,
+    seed: 711,
   },
   'the run of a crashed node waits': {
     file: CRON_JOB,
@@ -249,7 +249,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: "if (kind !== 'run'",
     to: '$& && !PLANTED',
     fault: 'before the work of the last one',
-    seed: 37,
+    seed: 204,
   },
   'a lease is never released': {
     file: `${NEST}/leadership/leader-term.ts`,
@@ -270,14 +270,14 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: "this.abort('CLUSTER_LOCK_LOST', message)",
     to: 'if (!PLANTED) $&',
     fault: 'two have the',
-    seed: 27,
+    seed: 29,
   },
   'a holder does not wait for earlier writes': {
     file: `${NEST}/locks/lock-handovers.ts`,
     from: 'await this.store.catchUp();',
     to: 'if (!PLANTED) $&',
     fault: 'the holder of a lock lacks',
-    seed: 81,
+    seed: 97,
   },
   'the token of a lock stays the same': {
     file: `${NEST}/locks/cluster-locks.ts`,
@@ -368,14 +368,14 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'pending.set(key, act);',
     to: 'if (!PLANTED) $&',
     fault: 'an outdated value',
-    seed: 21,
+    seed: 73,
   },
   'clear() deletes only what its node has': {
     file: 'cache/src/cluster-keyv.ts',
     from: '!store.providers.get(Cluster).engine',
     to: '$& || PLANTED',
     fault: 'outlives clear()',
-    seed: 155,
+    seed: 342,
   },
   'publish() drops each message': {
     file: `${NEST}/bus/cluster-bus.ts`,
@@ -396,7 +396,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: '} else throw error;',
     to: "} else if (!PLANTED || error.code !== 'CLUSTER_NODE_DOWN') throw error;",
     fault: 'a request runs twice',
-    seed: 17,
+    seed: 21,
   },
   'a group keeps its members': {
     file: `${NEST}/bus/groups.ts`,
@@ -424,14 +424,14 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: "guarantee: 'atMostOnce'",
     to: "guarantee: PLANTED ? undefined : 'atMostOnce'",
     fault: 'a tick of a @Cron() starts twice',
-    seed: 17,
+    seed: 88,
   },
   'each node has its own record of a @Cron()': {
     file: TIMER_JOBS,
     from: 'let { name } = timer;',
     to: '$& if (PLANTED) name += this.runtime.id();',
     fault: 'a tick of a @Cron() starts twice',
-    seed: 17,
+    seed: 40,
   },
   'an @Interval() begins anew on each node': {
     file: TIMER_JOBS,
@@ -466,6 +466,6 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'takeReceipt(subject: string, version: string, isCurrent: boolean): void {',
     to: '$& if (PLANTED) return;',
     fault: 'a listener gets a change twice',
-    seed: 21,
+    seed: 44,
   },
 };
