@@ -87,7 +87,6 @@ const NEEDS = {
   'test/package/released-manual': ['the git history', 'tar', 'nsd', 'jq', 'initdb'],
   'test/long/leaks': ['Linux', 'a package registry', 'initdb', 'redis-server', 'etcd', 'nats-server'],
   'test/long/postgres-channels': ['the git history', 'tar', 'initdb'],
-  'test/long/secret-spellings': ['the git history', 'tar'],
   'test/package/': ['a package registry'],
   'test/package/image': ['root'],
 };

@@ -1,10 +1,10 @@
-/** A role without grants hears nothing on PostgreSQL, and nodes of 0.8.0 still get theirs during an update and a rollback. */
+/** A role without grants hears nothing on PostgreSQL, also during an update and a rollback. */
 import { hash } from 'node:crypto';
 import { Client } from 'pg';
 import { Scope } from '../integration/engines/nodes.js';
 import { execute, PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
 import { allWork, CURRENT, expectNothingLost, running, shutDown, start } from '../support/loaded-cluster.js';
-import { programOfRelease } from '../support/release.js';
+import { LAST_RELEASE, programOfRelease } from '../support/release.js';
 import { green } from '../support/store-driver.js';
 
 const SLOTS = [0, 1, 2];
@@ -37,8 +37,8 @@ async function startNode(program: string, run: string, slot: number, port: numbe
   await node.ask('load');
 }
 
-it('sends to the public channels only while a node of 0.8.0 runs, and loses no message', async () => {
-  const released = programOfRelease('0.8.0', 'loaded-node.mjs');
+it('sends nothing to the public channels in an update and a rollback, and loses no message', async () => {
+  const released = programOfRelease(LAST_RELEASE, 'loaded-node.mjs');
   const { port } = scope.own(await PostgresServer.start());
   await execute(port, `create role reports login password 'reports'`);
   await Promise.all(SLOTS.map((slot) => startNode(released, `old-${slot}`, slot, port)));
@@ -52,7 +52,7 @@ it('sends to the public channels only while a node of 0.8.0 runs, and loses no m
       await startNode(program, `${to}-${slot}`, slot, port);
       heard.push((await countPackets(port)) > 0);
     }
-  expect(heard).toEqual([true, true, false, true, true, true]);
+  expect(heard).toEqual(Array(6).fill(false));
   await Promise.all([...running.values()].map((node) => node.ask('rest')));
   await expectNothingLost([...running.values()]);
 }, 600_000);

@@ -2,10 +2,9 @@
 import { mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { LAST_RELEASE as RELEASE } from '../support/release.js';
 import { DIFFERENCES } from './released-manual/differences.js';
 import { compileExamples, RUN_MS, runExamples, unpackManual } from './released-manual/examples.js';
-
-const RELEASE = '0.8.0';
 
 it(
   `the examples of ${RELEASE} compile and run, except for those in differences.ts`,
@@ -31,7 +30,7 @@ it(
 
 it(`each difference names one file, and quotes an upgrade step of a release after ${RELEASE}`, () => {
   const changelog = readFileSync(join(__dirname, '../../CHANGELOG.md'), 'utf8');
-  const [later = '', released] = changelog.split(`\n## ${RELEASE} and earlier\n`);
+  const [later = '', released] = changelog.split(`\n## ${RELEASE}\n`);
   const sections = later.split(/^#{2,3} /m).filter((section) => section.startsWith('Upgrade steps\n'));
   const steps = sections.join('').replaceAll(/\s+/g, ' ');
   expect(released).toBeDefined();

@@ -1,4 +1,4 @@
-// A node with a cache, sessions, a throttler, a gateway and a PubSub, controlled by its parent like store-node.mjs. It also runs on 0.8.0.
+// A node with a cache, sessions, a throttler, a gateway and a PubSub, controlled by its parent like store-node.mjs. The last release runs it too.
 import 'reflect-metadata';
 import { promisify } from 'node:util';
 import { CACHE_MANAGER, CacheModule } from '@nestjs/cache-manager';

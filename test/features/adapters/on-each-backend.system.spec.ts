@@ -1,4 +1,4 @@
-/** The adapters on each backend in the middle of a rolling update: one process of 0.8.0, and two of this build. */
+/** The adapters on each backend in the middle of a rolling update: one process of the last release, and two of this build. */
 import { randomBytes } from 'node:crypto';
 import { io } from 'socket.io-client';
 import { describeEtcd, startEtcd } from '../../integration/engines/etcd-server.js';
@@ -7,7 +7,7 @@ import { describePostgres, PostgresServer, urlOf } from '../../integration/engin
 import { describeRedis, startRedis } from '../../integration/engines/redis-server.js';
 import { forkNodes } from '../../support/fork-nodes.js';
 import { freePort } from '../../support/free-port.js';
-import { programOfRelease } from '../../support/release.js';
+import { LAST_RELEASE, programOfRelease } from '../../support/release.js';
 import type { StoreDriver } from '../../support/store-driver.js';
 import { until } from '../../support/until.js';
 
@@ -29,7 +29,7 @@ function testAdapters(start?: () => Promise<Server>, locate?: (port: number) => 
     Promise.all(nodes.map((node) => node.ask<Result>(act, ...args)));
 
   beforeAll(async () => {
-    const earlier = programOfRelease('0.8.0', PROGRAM);
+    const earlier = programOfRelease(LAST_RELEASE, PROGRAM);
     server = await start?.();
     const env: Record<string, string> =
       server && locate
@@ -53,14 +53,14 @@ function testAdapters(start?: () => Promise<Server>, locate?: (port: number) => 
     await server?.close();
   });
 
-  it("each release misses the other's cached values, and deletes them", async () => {
-    for (const [writer, deleter, types] of [
-      [one, old, ['miss', 'Date', 'Date']],
-      [old, one, ['String', 'miss', 'miss']],
+  it("each release reads the other's cached values, and deletes them", async () => {
+    for (const [writer, deleter] of [
+      [one, old],
+      [old, one],
     ] as const) {
       await writer.ask('cache', 'end');
       await until('all have it', async () => (await askAll('has', 'end')).every(Boolean));
-      expect(await askAll('typeOf', 'end')).toEqual(types);
+      expect(await askAll('typeOf', 'end')).toEqual(['Date', 'Date', 'Date']);
       await deleter.ask('uncache', 'end');
       await until('it is gone', async () => !(await askAll('has', 'end')).some(Boolean));
     }

@@ -7,10 +7,4 @@ export interface Difference {
 }
 
 /** Such as `{ example: 'test/docs/leadership.spec.ts: starts the poller', step: 'You poll in a leader-only method' }`. */
-export const DIFFERENCES: readonly Difference[] = [
-  {
-    example:
-      'test/docs/did-not-run.virtual.spec.ts: a leader without the leader-only handler leaves it scheduled',
-    step: 'A process must stay the leader although it lacks leader-only methods of another.',
-  },
-];
+export const DIFFERENCES: readonly Difference[] = [];

@@ -3,7 +3,8 @@ import type { NodeInfo } from '@nest-cluster/protocol';
 import type { ClusterWarnings } from './warnings.js';
 
 /** What to do about a node that is older than the previous release. */
-export const UPDATE_PATH = 'update all nodes to nest-cluster 0.8.0 first, and then to this release';
+export const UPDATE_PATH =
+  'update all nodes to nest-cluster 0.8.0 first, then to 0.9.0, and then to this release';
 
 /** `isPresent`: the announcement that has revealed the release still exists. */
 export function reportOutdatedNode(
