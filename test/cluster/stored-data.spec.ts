@@ -98,6 +98,7 @@ async function expectData(node: StoreDriver, { release, medium }: Stage): Promis
   expect(jobs).toMatchObject([
     ...(release >= '0.3.0' ? [{ name: 'long'.padEnd(508, 'g'), isPaused: true }] : []),
     { name: 'yearly', isPaused: true, history: [{ result: 'failed', error: 'no paper' }] },
+    ...(release >= '0.9.0' ? [{ name: 'zone', isPaused: true, history: [{ result: 'done' }] }] : []),
   ]);
   expect(await node.ask('crons', 'listSchedules', { handler: 'remind' })).toMatchObject([
     { name: 'cron', expression: '0 0 1 1 *', timeZone: 'Europe/Warsaw' },
@@ -117,8 +118,8 @@ async function expectData(node: StoreDriver, { release, medium }: Stage): Promis
     });
 }
 
-/** The lease, members, locks, sessions, rate limits and the mark of an import. */
-async function expectState(node: StoreDriver, { release }: Stage): Promise<void> {
+/** The lease, forgotten elections, members, locks, sessions, rate limits and the mark of an import. */
+async function expectState(node: StoreDriver, { release, medium }: Stage): Promise<void> {
   const token = await until('it leads', () => node.ask<number>('leaderToken'), WAIT_MS);
   expect(token).toBeGreaterThan(await node.ask<number>('store', 'get', 'leaderToken'));
   if (release < '0.2.0') return;
@@ -132,6 +133,10 @@ async function expectState(node: StoreDriver, { release }: Stage): Promise<void>
   // No rate limit lasts more than ten years.
   if (Date.now() < Date.UTC(2036, 0)) expect(await node.ask('takeTurn')).toMatchObject({ allowed: false });
   if (release >= '0.4.0') expect(await node.ask('warnings')).toContain('CLUSTER_IMPORT_UNFINISHED');
+  if (release < '0.9.0' || !medium.env['CLUSTER_ENGINE']) return;
+  const forgotten = await node.ask<number>('store', 'get', 'forgottenToken');
+  expect(await node.ask('leadOnce', 'tenant')).toBeGreaterThan(forgotten);
+  expect(await node.ask('tokenFloor')).toBeGreaterThanOrEqual(forgotten);
 }
 
 /** Reserved, parked, postponed and interrupted runs, their traces, and the history. */

@@ -6,10 +6,11 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { NestFactory } from '@nestjs/core';
+import { Cron, ScheduleModule } from '@nestjs/schedule';
 import * as nc from '@nest-cluster/core';
 import { context, ROOT_CONTEXT, trace } from '@opentelemetry/api';
 
-const { RELEASE, WRITES, CLUSTER_SCHEDULES } = process.env;
+const { RELEASE, WRITES, CLUSTER_ENGINE, CLUSTER_SCHEDULES } = process.env;
 const since = (release) => RELEASE >= release;
 const isIndexed = CLUSTER_SCHEDULES === 'indexed';
 /** Nothing but the rate limit expires before this date. */
@@ -83,6 +84,25 @@ if (since('0.6.0')) {
   if (isIndexed) declareHandler('keyed', keys, forever);
 }
 
+if (since('0.9.0')) declare('zone', () => undefined, nc.LeaderOnly(), Cron('0 0 1 1 *', { name: 'zone' }));
+
+// The leader looks for elections without a candidate every five minutes.
+const { setTimeout: startTimer } = globalThis;
+if (WRITES && since('0.9.0'))
+  globalThis.setTimeout = (act, ms, ...args) => startTimer(act, ms === 300_000 ? 2_000 : ms, ...args);
+
+/** The greatest token of the forgotten elections, as a candidate has last read it. */
+let tokenFloor = 0;
+if (since('0.9.0')) {
+  const { prototype } = (await import('@nest-cluster/core/internal')).NamedLeases;
+  const { readFloor } = prototype;
+  prototype.readFloor = async function (...args) {
+    const state = await readFloor.apply(this, args);
+    tokenFloor = state.lease?.token ?? 0;
+    return state;
+  };
+}
+
 /** The eras of each version of a history that this node has seen, and whether they have caused a doubt. */
 const eras = [];
 if (!WRITES) {
@@ -94,7 +114,11 @@ if (!WRITES) {
   };
 }
 
-const root = { module: class App {}, imports: [nc.ClusterModule.forRoot()], providers: [Work] };
+const root = {
+  module: class App {},
+  imports: [nc.ClusterModule.forRoot(), ScheduleModule.forRoot()],
+  providers: [Work],
+};
 const app = await NestFactory.createApplicationContext(root, { logger: WRITES ? false : ['error'] });
 process.once('disconnect', () => process.exit(0));
 const [cluster, store, leadership, locks, crons] = [
@@ -130,6 +154,11 @@ async function storeData() {
   await crons.pause('yearly');
   await crons.schedule('remind', { name: 'once', at: FAR, data: { seat: 7 } });
   await crons.schedule('remind', { name: 'cron', cron: '0 0 1 1 *', timeZone: 'Europe/Warsaw' });
+  if (since('0.9.0')) {
+    await crons.run('zone');
+    await until(() => crons.list().find(({ name }) => name === 'zone').last);
+    await crons.pause('zone');
+  }
   if (!since('0.3.0')) return;
   await crons.pause(longName);
   await crons.pauseHandler('paused');
@@ -138,9 +167,23 @@ async function storeData() {
     await crons.schedule('remind', { name: 'large', at: FAR, data: 'x'.repeat(100_000) });
 }
 
+/** Resolves with the token of a term in the election with this name, which this node then leaves. */
+async function leadOnce(name) {
+  const election = leadership.election(name);
+  await until(() => election.isLeader());
+  const { token } = election;
+  await leadership.leaveElection(name);
+  return token;
+}
+
 /** Stores the state of a running cluster. */
 async function storeState() {
   await store.set('leaderToken', leadership.token);
+  if (since('0.9.0') && CLUSTER_ENGINE) {
+    const token = await leadOnce('tenant');
+    await store.set('forgottenToken', token);
+    for (let attempt = 0; tokenFloor < token; attempt++) await leadOnce(`later-${attempt}`);
+  }
   if (!since('0.2.0')) return;
   await store.set('lockToken', (await locks.acquire('held', { ttlMs: 3_000, waitMs: 60_000 })).token);
   await askSessions('set', 'ada', { cookie: { expires: new Date(FAR) }, user: 'ada' });
@@ -189,6 +232,8 @@ const acts = {
   members: () => cluster.nodes.filter(({ up }) => up).map(({ name }) => name),
   warnings: () => cluster.warnings.map(({ code }) => code),
   runs: () => runs,
+  leadOnce,
+  tokenFloor: () => tokenFloor,
   eras: () => eras,
   links: () => [...links],
 };
