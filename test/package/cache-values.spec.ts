@@ -7,6 +7,7 @@ import { CACHE_MANAGER, CacheModule, type Cache } from '@nestjs/cache-manager';
 import { ClusterCacheLoader, ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterStore } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import { createCache } from 'cache-manager';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
 import type { Keyv } from 'keyv';
 import { run } from '../support/packing.js';
@@ -19,7 +20,7 @@ interface Transformer {
 
 const workshop = mkdtempSync(join(tmpdir(), 'nest-cluster-cache-'));
 writeFileSync(join(workshop, 'package.json'), '{ "private": true }');
-const PACKAGES = ['keyv@5', 'keyv6@npm:keyv@6', 'class-transformer@0.5'];
+const PACKAGES = ['keyv@5', 'keyv6@npm:keyv@6', 'class-transformer@0.5', 'manager8@npm:cache-manager@8'];
 run(workshop, 'npm', [
   'install',
   '--no-audit',
@@ -54,6 +55,14 @@ class Admin extends User {
 
 class Money {
   cents = 250;
+
+  get euros(): number {
+    return this.cents / 100;
+  }
+}
+
+class Role {
+  name = 'guest';
 }
 
 class Team extends Array {
@@ -137,6 +146,51 @@ describe.each([
   it('keeps built-in types and decorated instances inside of an instance', async () => {
     const value = holding([new Map([[1, new User()]]), new Set([/a/u]), Buffer.from('a'), { id: 1n }]);
     expect(await passOn(value)).toEqual(value);
+  });
+
+  it('keeps an entity whose relations have only fields', async () => {
+    const value = holding([Object.assign(new Role(), { owner: new User() })]);
+    const copy = await passOn(value);
+    expect([copy instanceof User, copy, instanceToPlain(copy)]).toEqual([
+      true,
+      value,
+      instanceToPlain(value),
+    ]);
+  });
+
+  it('shares its values with a plain Keyv', async () => {
+    const plain = new Own({ store: new ClusterKeyv(cluster.node('b').store), namespace: 'shop' });
+    const value = { text: ':base64:YQ==', bytes: Buffer.from('ab'), list: [1, null] };
+    await Promise.all([plain.set('theirs', value), cacheOf('a').set('ours', value)]);
+    await cluster.advance(1_000);
+    const keys = ['theirs', 'ours'];
+    expect([await cacheOf('a').mget(keys), await plain.get(keys)]).toEqual([
+      [value, value],
+      [value, value],
+    ]);
+    expect([await plain.has('ours'), await cluster.finish(plain.has('none'))]).toEqual([true, false]);
+    const listed: unknown[] = [];
+    for await (const entry of plain.iterator?.(undefined) ?? []) listed.push(entry);
+    expect(listed.sort()).toEqual([
+      ['ours', value],
+      ['theirs', value],
+    ]);
+  });
+
+  it.each([
+    [7, createCache],
+    [8, installed<{ createCache: typeof createCache }>('manager8/dist/index.cjs').createCache],
+  ])('lets a loaded value expire as wrap() of cache-manager %i does', async (_, create) => {
+    const { store } = cluster.node('a');
+    const cache = create({
+      stores: [new Own({ store: new ClusterKeyv(store), namespace: 'own' })],
+      ttl: 60_000,
+    });
+    const loader = new ClusterCacheLoader(cache, store);
+    await cluster.finish(
+      Promise.all([loader.wrap('default', () => 1), loader.wrap('given', () => 1, 5_000)]),
+    );
+    expect([...store.keys()].sort().map((key) => Math.round((store.ttl(key) ?? 0) / 5_000))).toEqual([12, 1]);
   });
 
   it('misses an instance whose class this node lacks', async () => {

@@ -15,7 +15,8 @@ export interface LoadedCache {
   set(key: string, value: unknown, ttl?: number): Promise<unknown>;
 }
 
-type TtlOf = (value: unknown) => number | undefined;
+/** Empty for the default of the cache, because cache-manager 8 takes an explicit `undefined` for no expiry. */
+type TtlOf = (value: unknown) => readonly [ttl?: number];
 
 /** Time for which a node waits for the load of another one, in milliseconds. */
 const WAIT_MS = 30_000;
@@ -33,7 +34,7 @@ export class ClusterCacheLoader {
   ) {}
 
   /**
-   * The cached value, or else the result of `load`, which is cached for `ttl` milliseconds. One node loads under a lock, and the others
+   * The cached value, or else the result of `load`, which is cached for `ttl` milliseconds, or for the default of the cache. One node loads under a lock, and the others
    * wait for its value. Without a leader, while the engine is silent, or after 30 s, a node loads by itself. Rejects if `load` does; then the next node tries.
    * A value whose key is deleted during its load is returned, but not cached.
    */
@@ -45,7 +46,8 @@ export class ClusterCacheLoader {
     const cached = await this.cache.get(key);
     // The caller knows the type of the value.
     if (await this.isHit(cached)) return cached as Value;
-    const ttlOf: TtlOf = (value) => (typeof ttl === 'function' ? ttl(value as Value) : ttl);
+    const ttlOf: TtlOf = (value) =>
+      ttl === undefined ? [] : [typeof ttl === 'function' ? ttl(value as Value) : ttl];
     const result: Promise<unknown> =
       this.loads.get(key) ??
       this.loadOnce(key, load, ttlOf).finally(() => {
@@ -86,7 +88,7 @@ export class ClusterCacheLoader {
       const value = await load();
       // A value that was set meanwhile is newer.
       if (!(await this.isHit(await cache.get(key))) && !isOutdated)
-        await (writing = cache.set(key, value, ttlOf(value)));
+        await (writing = cache.set(key, value, ...ttlOf(value)));
       return value;
     } finally {
       unwatch();

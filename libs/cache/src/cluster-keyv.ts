@@ -19,6 +19,7 @@ import {
   StoreValue,
   TextLogger,
   unfenced,
+  withoutClaim,
 } from '@nest-cluster/core/internal';
 import { Eviction, type CacheLimits } from './eviction.js';
 import { Clears, isPassing } from './clears.js';
@@ -29,9 +30,9 @@ import { LateDeletes } from './late-deletes.js';
 import { noteWrite, watchWrites, type LaterWrites } from './later-writes.js';
 import { MissBatches } from './miss-batches.js';
 import { stopSerializing } from './module-keyvs.js';
-import { isPacked, packValue, unpackValue } from './packed-value.js';
 import { Patience, PROBE_KEY } from './patience.js';
 import { CLEAR_MARK, listOrMarkClear } from './namespace-clears.js';
+import { StoredForms } from './stored-forms.js';
 import { WholeKeys } from './whole-keys.js';
 
 /** Options of a `ClusterKeyv`. */
@@ -53,8 +54,6 @@ export interface ClusterKeyvOptions {
 const WARNING_INTERVAL_MS = 60_000;
 const DELETED_AT_ONCE = 256;
 const LOCAL: StoreWriteOptions = { ack: 'local' };
-/** Keyv reads this as an entry without a value, whether it serializes or not. */
-const NO_VALUE = '{}';
 const ENTRIES_MAX = 100_000;
 /** Default part of the store's budget for a cache. */
 const BUDGET_SHARE = 0.25;
@@ -80,7 +79,7 @@ export class ClusterKeyv {
   /** The namespace of each Keyv that uses this adapter, except that of the latest one. */
   private readonly otherNamespaces = new Set<string | undefined>();
   private hasWarnedOfSharing = false;
-  private hasKeyv = false;
+  private readonly forms = new StoredForms();
   /** A module that is loaded after the start gets its Keyv only after it has made this adapter, so the first call looks again. */
   private hasNewKeyv = false;
   private readonly misses: MissBatches;
@@ -102,14 +101,14 @@ export class ClusterKeyv {
     this.prefix = options.prefix ?? 'cache:';
     if (this.prefix !== '') this.claim(this.prefix);
     this.misses = new MissBatches(runtimeOf(store));
-    this.writing = {
+    this.writing = withoutClaim({
       ack: choiceOption('ack of ClusterKeyv', options.ack, ['local', 'quorum', 'all']) ?? 'local',
-    };
+    });
     this.bytesMax = this.limitOf('bytesMax', options.bytesMax, 'bytes');
     this.entriesMax = this.limitOf('entriesMax', options.entriesMax, 'count');
     // A mock of the store has no access.
     store.access?.whenStarted(() => {
-      stopSerializing(this, store);
+      this.takeOverSerializer();
       Deletions.of(store).guardWrites();
     });
   }
@@ -123,10 +122,16 @@ export class ClusterKeyv {
     this.evictionFor(key)?.used(entry);
     const value = await hideEntry(this.store.get(entry), entry);
     const batch = value === undefined ? this.misses.joinBatch() : undefined;
-    if (batch === undefined) return this.unpack(value);
+    if (batch === undefined) return this.forms.unpack(value) as Value | undefined;
     await batch;
     // The caller of an outdated miss would replace a newer value.
-    return this.store.ready && this.store.has(entry) ? this.unpack(await this.store.get(entry)) : undefined;
+    if (!this.store.ready || !this.store.has(entry)) return undefined;
+    return this.forms.unpack(await this.store.get(entry)) as Value | undefined;
+  }
+
+  /** Whether the key is cached. Keyv 5 could not tell that by itself of a value that `CacheModule` has stored. */
+  async has(key: string): Promise<boolean> {
+    return (await this.get(key)) !== undefined;
   }
 
   /**
@@ -139,7 +144,7 @@ export class ClusterKeyv {
     return this.change(entry, 'A value was not cached', async () => {
       try {
         if (this.lacksStore) await this.refuseChange();
-        await this.write(key, this.pack(value), this.readTtl(ttl));
+        await this.write(key, this.forms.pack(value), this.readTtl(ttl));
       } catch (error) {
         // All nodes would go on returning the outdated value. Under overload, a delete for each refused value would add to it.
         const mayExist =
@@ -191,7 +196,12 @@ export class ClusterKeyv {
   iterator<Value>(namespace?: string): AsyncGenerator<[key: string, value: Value]> {
     this.meetKeyv();
     // Only Keyv 6 has a namespace that it does not set here.
-    if (this.hasKeyv && namespace && this.keys.namespace === undefined && !this.keys.isPlaceholder(namespace))
+    if (
+      this.forms.hasKeyv &&
+      namespace &&
+      this.keys.namespace === undefined &&
+      !this.keys.isPlaceholder(namespace)
+    )
       return listOrMarkClear(namespace, () => this.listEntries<Value>(namespace));
     return this.keys.iterate(namespace, (own) => this.listEntries<Value>(own));
   }
@@ -200,16 +210,15 @@ export class ClusterKeyv {
     if (!this.store.ready) return;
     for (const key of await this.keysOf([namespace])) {
       const value = await this.store.get<Value>(key);
-      // An application that deletes by pattern also needs the keys whose values are misses here.
       if (value !== undefined && !this.isOutdated(key))
-        yield [key.slice(this.prefix.length), this.unpack<Value>(value) ?? (NO_VALUE as Value)];
+        yield [key.slice(this.prefix.length), this.forms.unpackListed(value) as Value];
     }
   }
 
   /** This store emits no events. Each Keyv calls this once, before it sets its namespace. */
   on(): this {
-    if (this.hasKeyv) this.otherNamespaces.add(this.keys.namespace);
-    this.hasKeyv = this.hasNewKeyv = true;
+    if (this.forms.hasKeyv) this.otherNamespaces.add(this.keys.namespace);
+    this.forms.hasKeyv = this.hasNewKeyv = true;
     // Keyv sets the namespace next. Without a prefix, only that tells a backup which keys are cached.
     if (this.prefix === '')
       queueMicrotask(
@@ -219,19 +228,12 @@ export class ClusterKeyv {
   }
 
   private meetKeyv(): void {
-    if (this.hasNewKeyv && this.store.providers) stopSerializing(this, this.store);
+    if (this.hasNewKeyv && this.store.providers) this.takeOverSerializer();
     this.hasNewKeyv = false;
   }
 
-  /** A Keyv passes a text if it has serialized the value, and otherwise an object with the value and its expiry. */
-  private pack(value: unknown): unknown {
-    return this.hasKeyv && typeof value === 'object' ? packValue(value) : value;
-  }
-
-  /** An object that 0.8.0 has stored for a Keyv has lost its classes, so it is a miss. */
-  private unpack<Value>(stored: unknown): Value | undefined {
-    if (isPacked(stored)) return unpackValue(stored) as Value | undefined;
-    return this.hasKeyv && typeof stored === 'object' ? undefined : (stored as Value);
+  private takeOverSerializer(): void {
+    this.forms.parse = stopSerializing(this, this.store) ?? this.forms.parse;
   }
 
   /** The copy of this node may still have a value that the application has replaced, deleted or cleared. */

@@ -5,11 +5,14 @@
 import { hash } from 'node:crypto';
 import { types } from 'node:util';
 import { ClusterError } from '@nest-cluster/core';
-import { findRegistries, hasHiddenRegistry, HIDDEN_REGISTRY, tablesOf } from '@nest-cluster/core/internal';
+import {
+  findRegistries,
+  hasHiddenRegistry,
+  hasPrivateMembers,
+  HIDDEN_REGISTRY,
+  tablesOf,
+} from '@nest-cluster/core/internal';
 import { isBuiltIn, isPlainInstance } from './built-ins.js';
-
-/** In the source of a class, as it is written or as TypeScript compiles it for older targets. */
-const PRIVATE_MEMBER = /\.#\w|__classPrivateField/u;
 
 /** By the prototype of instances. Null: the class has no decorators. */
 const ids = new WeakMap<object, string | null>();
@@ -57,7 +60,7 @@ function findId(prototype: object, instance: object): string | null {
   if (prototypes.get(id) === null) throw refuse('another class has the same name; rename one');
   if (isBuiltIn(instance) || types.isNativeError(instance))
     throw refuse('it extends a built-in class; cache instanceToPlain(value)');
-  if (chain.some((link) => PRIVATE_MEMBER.test(String(link.constructor))))
+  if (hasPrivateMembers(instance))
     throw refuse('it has members whose names begin with #; cache instanceToPlain(value)');
   return id;
 }

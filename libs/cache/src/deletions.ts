@@ -3,7 +3,14 @@
  * node asks the others, and each answers when it has stopped its loads and deleted its own writes. So no clock and no time window decides.
  */
 import { Cluster, ClusterBus, type ClusterStore } from '@nest-cluster/core';
-import { inBatches, inSlices, runtimeOf, settlesWithin, unfenced } from '@nest-cluster/core/internal';
+import {
+  inBatches,
+  inSlices,
+  runtimeOf,
+  settlesWithin,
+  unfenced,
+  withoutClaim,
+} from '@nest-cluster/core/internal';
 import { hideEntry } from './hidden-entry.js';
 import { Patience, WAIT_MS } from './patience.js';
 
@@ -83,7 +90,7 @@ export class Deletions {
   /** Resolves when all nodes have the delete, because they would show the value in between. */
   withdraw(key: string): Promise<unknown> {
     return hideEntry(
-      unfenced(() => this.store.delete(key, { ack: 'all' })),
+      unfenced(() => this.store.delete(key, withoutClaim({ ack: 'all' }))),
       key,
     );
   }

@@ -12,12 +12,18 @@ interface SerializingKeyv {
   readonly compression?: unknown;
   readonly encryption?: unknown;
   serialize?: unknown;
-  deserialize?: unknown;
-  serialization?: object | false;
+  deserialize?: TextParser | undefined;
+  serialization?: { readonly parse: TextParser } | false;
 }
 
-/** Turns off the default serializer of each Keyv in a `CacheModule` that has this adapter. What the application has chosen stays. */
-export function stopSerializing(adapter: object, store: ClusterStore): void {
+export type TextParser = (text: string) => unknown;
+
+/**
+ * Turns off the default serializer of each Keyv in a `CacheModule` that has this adapter. What the application has chosen stays. Returns
+ * the parser of that serializer, which the adapter needs for what a plain Keyv has stored.
+ */
+export function stopSerializing(adapter: object, store: ClusterStore): TextParser | undefined {
+  let parse: TextParser | undefined;
   for (const { providers } of store.providers.get(ModulesContainer, { strict: false }).values()) {
     const manager = providers.get('CACHE_MANAGER')?.instance;
     const stores = isRecord(manager) ? manager['stores'] : undefined;
@@ -27,16 +33,18 @@ export function stopSerializing(adapter: object, store: ClusterStore): void {
       const isOurs = keyv.store === adapter || (isRecord(keyv.store) && keyv.store['store'] === adapter);
       if (!isOurs || keyv.compression || keyv.encryption) continue;
       const defaults = makeDefaultKeyv(keyv);
-      if (keyv.serialization && keyv.serialization.constructor === defaults.serialization?.constructor)
+      const { serialization, serialize, deserialize } = keyv;
+      if (serialization && serialization.constructor === defaults.serialization?.constructor) {
+        parse = (text) => serialization.parse(text);
         keyv.serialization = false;
-      if (
-        keyv.serialize &&
-        keyv.serialize === defaults.serialize &&
-        keyv.deserialize === defaults.deserialize
-      )
+      }
+      if (serialize && serialize === defaults.serialize && deserialize === defaults.deserialize) {
+        parse = deserialize;
         keyv.serialize = keyv.deserialize = undefined;
+      }
     }
   }
+  return parse;
 }
 
 /** The names of the default serializers would not survive a minifier. A subclass is skipped, because it may choose its own. */

@@ -3,10 +3,10 @@
  * serialize, as on a node of 0.8.0, takes it for a miss. What JSON lacks is an object whose field `$` names its kind.
  */
 import { types } from 'node:util';
+import { PACKED_START } from '@nest-cluster/core/internal';
 import { findPrototype, identifyClass } from './decorated-classes.js';
 import { checkRestorable } from './restorable.js';
 
-const START = '{"nest-cluster":1,"packed":';
 const ARRAYS = {
   Int8Array,
   Uint8Array,
@@ -41,11 +41,11 @@ interface Met {
 
 /** Throws `CLUSTER_VALUE_INVALID` for an instance that would lose its decorators, or something that they may use. */
 export function packValue(value: unknown): string {
-  return `${START}${JSON.stringify(pack(value, { packed: new Map(), checked: new Set() }))}}`;
+  return `${PACKED_START}${JSON.stringify(pack(value, { packed: new Map(), checked: new Set() }))}}`;
 }
 
 export function isPacked(stored: unknown): stored is string {
-  return typeof stored === 'string' && stored.startsWith(START);
+  return typeof stored === 'string' && stored.startsWith(PACKED_START);
 }
 
 /** Undefined if this node lacks one of the value's classes. */

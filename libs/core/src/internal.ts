@@ -109,6 +109,8 @@ export { leadershipSettings } from './nest/options/option-group.js';
 export { readSettings } from './nest/options/option-reader.js';
 export { resolveOptions } from './nest/features.js';
 export type { ResolvedOptions } from './nest/options/resolve-options.js';
+export { PACKED_START } from './nest/store/backup/transient-keys.js';
+export { DeleteClaims, withoutClaim } from './nest/store/delete-claims.js';
 export { TTL_MS_MAX } from './nest/store/store-input.js';
 export {
   findRegistries,
@@ -116,6 +118,9 @@ export {
   HIDDEN_REGISTRY,
   tablesOf,
 } from './nest/transformer/registries.js';
+export { hasPrivateMembers } from './nest/bus/declared-classes.js';
+export { exportOf } from './nest/options/optional-package.js';
+export { classesOf } from './nest/methods.js';
 export { keyMatcher } from './nest/key-pattern.js';
 export { plainBody, withBuffers, type BodyForm } from './planes/bus/plain-body.js';
 export { RequestRefusal } from './planes/bus/topic-handlers.js';

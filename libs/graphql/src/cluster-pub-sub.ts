@@ -64,7 +64,9 @@ export class ClusterPubSub extends PubSubEngine {
   publish(trigger: string, payload: unknown): Promise<void> {
     try {
       const marks: { hasBuffer?: true } = {};
-      const plain = plainBody(payload, 'typed', () => (marks.hasBuffer = true));
+      const plain = plainBody(payload, 'typed', (_copy, value) => {
+        if (Buffer.isBuffer(value)) marks.hasBuffer = true;
+      });
       // An id may serve as a trigger.
       this.bus.publish('graphql', { trigger: String(trigger), payload: plain, ...marks });
       return Promise.resolve();

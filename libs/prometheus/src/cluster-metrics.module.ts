@@ -3,19 +3,19 @@
  * configuration is needed.
  */
 import { Module, type DynamicModule } from '@nestjs/common';
-import { register, type Registry } from 'prom-client';
-import { ClusterMetrics, METRICS_REGISTRY } from './cluster-metrics.js';
+import { ClusterMetrics, METRICS_REGISTRIES } from './cluster-metrics.js';
 import { EventTally, Readings } from './readings.js';
+import { listProcessRegistries, type MetricsRegistry } from './registries.js';
 import { noteUnknown } from '@nest-cluster/core/internal';
 
 /** Options of `ClusterMetricsModule`. */
 export interface ClusterMetricsOptions {
   /**
-   * Registry for the metrics. Default: the registry of the process, which `PrometheusModule` serves. If
+   * Registry for the metrics. Default: the registries of the process, that of `prom-client` and that of `@prometheus-io/client`. If
    * several applications run in one process, each needs its own registry, served by
    * `metricsController(registry)`.
    */
-  readonly registry?: Registry;
+  readonly registry?: MetricsRegistry;
 }
 
 /**
@@ -27,10 +27,15 @@ export class ClusterMetricsModule {
   /** Configures the module for the given registry; default: the registry of the process. */
   static forRoot(options: ClusterMetricsOptions = {}): DynamicModule {
     noteUnknown('ClusterMetricsModule', options, ['registry']);
-    const { registry = register } = options;
+    const registries = options.registry ? [options.registry] : listProcessRegistries();
     return {
       module: ClusterMetricsModule,
-      providers: [{ provide: METRICS_REGISTRY, useValue: registry }, EventTally, Readings, ClusterMetrics],
+      providers: [
+        { provide: METRICS_REGISTRIES, useValue: registries },
+        EventTally,
+        Readings,
+        ClusterMetrics,
+      ],
     };
   }
 }

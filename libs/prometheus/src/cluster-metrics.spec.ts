@@ -1,5 +1,6 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
+import * as successor from '@prometheus-io/client';
 import { PrometheusModule } from '@willsoto/nestjs-prometheus';
 import { Registry, register } from 'prom-client';
 import {
@@ -49,6 +50,21 @@ class Reports {
 const valueOf = (text: string, metric: string) => new RegExp(`^${metric} (.*)$`, 'm').exec(text)?.[1];
 
 describe('ClusterMetricsModule', () => {
+  it.each([
+    ['the registry of the process', undefined],
+    ['a registry of the application', new successor.Registry()],
+  ])('serves its series through @prometheus-io/client, with %s', async (_, own) => {
+    const listSeries = (text: string) => text.match(/^cluster_\S+/gmu)?.sort();
+    const { app, store } = await start(alone('two'), ClusterMetricsModule.forRoot(own && { registry: own }));
+    const registry = own ?? successor.register;
+    await store.set('a', 1);
+    const text = await registry.metrics();
+    expect(valueOf(text, 'cluster_store_size')).toBe('1');
+    expect(listSeries(await register.metrics())).toEqual(own ? undefined : listSeries(text));
+    await app.close();
+    expect(registry.getMetricsAsArray()).toEqual([]);
+  });
+
   it('registers metrics where PrometheusModule serves them, and removes them at the end', async () => {
     const { app, scrape, store } = await start(
       alone('one'),

@@ -11,7 +11,6 @@ import {
   ClusterStore,
   type ClusterEvents,
 } from '@nest-cluster/core';
-import { Registry } from 'prom-client';
 import {
   JobStatus,
   OWN_EVENTS,
@@ -29,18 +28,19 @@ import { Meters } from './meters.js';
 import { nodeMetrics } from './node-metrics.js';
 import { EventTally, Readings } from './readings.js';
 import { rateLimitMetrics } from './rate-limit-metrics.js';
+import type { MetricsRegistry } from './registries.js';
 import { runMetrics } from './run-metrics.js';
 import { sessionMetrics } from './session-metrics.js';
 import { storeMetrics } from './store-metrics.js';
 
-export const METRICS_REGISTRY = Symbol('METRICS_REGISTRY');
+export const METRICS_REGISTRIES = Symbol('METRICS_REGISTRIES');
 
 @Injectable()
 export class ClusterMetrics implements OnApplicationShutdown {
   private readonly meters: Meters;
 
   constructor(
-    @Inject(METRICS_REGISTRY) registry: Registry,
+    @Inject(METRICS_REGISTRIES) registries: readonly MetricsRegistry[],
     @Inject(Cluster) cluster: Cluster,
     @Inject(ClusterLeadership) leadership: Readonly<ClusterLeadership>,
     @Inject(ClusterDiscovery) discovery: ClusterDiscovery,
@@ -52,7 +52,7 @@ export class ClusterMetrics implements OnApplicationShutdown {
     @Inject(JobStatus) status: JobStatus,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
-    const isTaken = registry.getSingleMetric('cluster_size') !== undefined;
+    const isTaken = registries.some((registry) => registry.getSingleMetric('cluster_size') !== undefined);
     // The nodes of a test share their modules, and so the registry. It shows the first of them.
     if (isTaken && options.transport === undefined) {
       throw new ClusterError(
@@ -61,7 +61,7 @@ export class ClusterMetrics implements OnApplicationShutdown {
           'ClusterMetricsModule.forRoot({ registry }), served by metricsController(registry).',
       );
     }
-    this.meters = new Meters(isTaken ? new Registry() : registry);
+    this.meters = new Meters(isTaken ? [] : registries);
     const { meters } = this;
     nodeMetrics(meters, { cluster, leadership, tally, readings, startedAt: runtime.wall() });
     storeMetrics(meters, { store, tally, readings });

@@ -3,6 +3,7 @@
  * incremented.
  */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import type { MetricsRegistry } from './registries.js';
 
 type Labels = Readonly<Record<string, string>>;
 /** A value, or one per combination of labels. */
@@ -18,8 +19,11 @@ export interface Description<Value> {
 
 export class Meters {
   private readonly names: string[] = [];
+  private readonly registers: Registry[];
 
-  constructor(private readonly registry: Registry) {}
+  constructor(registries: readonly MetricsRegistry[]) {
+    this.registers = registries as Registry[];
+  }
 
   /** A series that `read` no longer returns falls to 0, unless it `lasts`. An alert would otherwise outlive its cause. */
   gauge({
@@ -35,7 +39,7 @@ export class Meters {
       name,
       help,
       labelNames: [...labelNames],
-      registers: [this.registry],
+      registers: this.registers,
       collect: async () => {
         const entries = entriesOf(await read());
         if (!lasts) for (const [labels] of previous) gauge.set(labels, 0);
@@ -52,7 +56,7 @@ export class Meters {
       name,
       help,
       labelNames: [...labelNames],
-      registers: [this.registry],
+      registers: this.registers,
       collect: async () => {
         const entries = entriesOf(await read());
         counter.reset();
@@ -73,7 +77,7 @@ export class Meters {
       name,
       help,
       buckets,
-      registers: [this.registry],
+      registers: this.registers,
       collect: async () => {
         for (const value of await read()) histogram.observe(value);
       },
@@ -83,11 +87,11 @@ export class Meters {
   /** A histogram that gets each observation when it is made. */
   liveHistogram(description: Omit<Description<never>, 'read'> & { readonly buckets: number[] }): Histogram {
     this.names.push(description.name);
-    return new Histogram({ ...description, registers: [this.registry] });
+    return new Histogram({ ...description, registers: this.registers });
   }
 
   remove(): void {
-    for (const name of this.names) this.registry.removeSingleMetric(name);
+    for (const registry of this.registers) for (const name of this.names) registry.removeSingleMetric(name);
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { Controller, Get, Res, type Type } from '@nestjs/common';
 import { PrometheusController } from '@willsoto/nestjs-prometheus';
-import type { Registry } from 'prom-client';
+import type { MetricsRegistry } from './registries.js';
 
 interface HeaderTarget {
   header(name: string, value: string): unknown;
@@ -14,7 +14,7 @@ interface HeaderTarget {
  * For `PrometheusModule.register({ controller: metricsController(registry), … })`. Each call creates a new
  * class.
  */
-export function metricsController(registry: Registry): Type<PrometheusController> {
+export function metricsController(registry: MetricsRegistry): Type<PrometheusController> {
   @Controller()
   class RegistryController extends PrometheusController {
     @Get()

@@ -3,7 +3,7 @@
  * whenever it has connected to an engine that may have lost writes (Z1).
  */
 import type { ClusterStore } from '@nest-cluster/core';
-import { inBatches, unfenced } from '@nest-cluster/core/internal';
+import { inBatches, unfenced, withoutClaim } from '@nest-cluster/core/internal';
 import { isMarker, keyOf, LEGACY_PREFIX, LOGGED_OUT, MARKER_MS } from './session-format.js';
 
 /** No time bounds them, because nobody knows how far a standby lags. */
@@ -81,7 +81,7 @@ export class RecentLogouts {
     const legacyId = this.logouts.get(key)?.legacyId;
     if (end(store.peek(key))) await store.changeEntry(key, end, () => MARKER_MS);
     if (legacyId !== undefined && store.has(LEGACY_PREFIX + legacyId))
-      await unfenced(() => store.delete(LEGACY_PREFIX + legacyId));
+      await unfenced(() => store.delete(LEGACY_PREFIX + legacyId, withoutClaim()));
     if (await records.isUsable()) await records.changeEntry(key, end, () => MARKER_MS);
   }
 }

@@ -60,6 +60,8 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     options: ClusterThrottlerOptions = {},
   ) {
     this.nodes = new CountingNodes(store, cluster);
+    // A mock of the store may lack the method.
+    store.markTransient?.('throttler:');
     this.held = new HeldCounts(runtimeOf(store));
     // A mock of the cluster has no node.
     cluster.local?.register('counts of the throttler', {

@@ -15,6 +15,9 @@ export function* findOvertakenWrites(journal: Journal): Findings {
     if (!keys.includes(cause) && isCalm(journal, since, at))
       yield { fault: 'a message overtakes a write', evidence: { at, pid, cause } };
   }
+  for (const { at, pid, key, since } of journal.list('lacked'))
+    if (isCalm(journal, since, at))
+      yield { fault: 'a message overtakes an overwritten write', evidence: { at, pid, key } };
 }
 
 export function* findWrongExpiries(journal: Journal): Findings {

@@ -48,6 +48,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     fault: 'a message overtakes a write',
     seed: 74,
   },
+  'a message is released in the middle of a page of changes': {
+    file: `${NEST}/store/engine/mirror-store.ts`,
+    from: 'advanced: () => this.reviewAtTurnEnd()',
+    to: 'advanced: () => (PLANTED ? this.awaited?.review?.() : this.reviewAtTurnEnd())',
+    fault: 'a message overtakes an overwritten write',
+    seed: 1,
+  },
   'a crashed run leaves no row': {
     file: 'protocol/src/jobs/ended-runs.ts',
     from: '!isSameClaim(record?.run, before.run)',

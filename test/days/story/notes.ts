@@ -6,6 +6,8 @@ export const STATUS_MS = 2_000;
 
 /** The time to live of a ticket. A wrong clock may differ by more. */
 export const TICKET_MS = 20_000;
+/** The keys that are overwritten just after a message has announced them. */
+export const RULE_PREFIX = 'rule-';
 
 /** What deploys change. */
 export interface Code {
@@ -93,6 +95,8 @@ export type Fact =
   | { readonly type: 'issued'; readonly key: string; readonly since: number }
   /** The tickets that a node has when it hears of the ticket `cause`. */
   | { readonly type: 'checked'; readonly cause: string; readonly keys: readonly string[] }
+  /** A node has heard of a rule that it does not have. */
+  | { readonly type: 'lacked'; readonly key: string; readonly since: number }
   | { readonly type: 'led'; readonly token: number }
   | { readonly type: 'balanced'; readonly token: number; readonly since: number }
   | { readonly type: 'aborted'; readonly run: string; readonly code: string }

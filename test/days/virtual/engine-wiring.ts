@@ -6,12 +6,15 @@ import {
   type MemoryConnection,
 } from '@nest-cluster/testing';
 import type { Outage } from '../story/story.js';
+import { readInPages } from './change-pages.js';
 import type { Clock } from './clock.js';
 import type { EventLoop } from './event-loop.js';
 import type { Plug, Wiring } from './wiring.js';
 
 /** A server notices after this time that the host of a connection is gone. */
 const KEEPALIVE_MS = 120_000;
+/** Each other process takes so long to read a page of changes. */
+const PAGE_MS = 100;
 /** A full disk refuses what needs room. Leases and heartbeats are changed in place. */
 const GROWING: readonly EngineRequest['part'][] = ['store', 'records', 'schedules'];
 
@@ -36,9 +39,12 @@ export class EngineWiring implements Wiring {
   plugIn(loop: EventLoop): Plug {
     const { clock, silentUntil, deafUntil } = this;
     const connection = this.engine.connect('shop');
+    const pageMs = PAGE_MS * (this.engine.connections.length % 2);
     let cuts = 0;
     return {
-      options: { engine: { name: 'memory', connect: () => passThrough(loop, connection) } },
+      options: {
+        engine: { name: 'memory', connect: () => readInPages(passThrough(loop, connection), loop, pageMs) },
+      },
       cut: (ms, isSilent) => {
         if (isSilent)
           return void silentUntil.set(connection, Math.max(silentUntil.get(connection) ?? 0, clock.now + ms));

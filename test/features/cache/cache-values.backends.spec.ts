@@ -90,22 +90,11 @@ it('leaves a serializer that the application has chosen', async () => {
 });
 
 it.each([
-  ['JSON', '{"value":{"password":"hash"}}'],
-  ['an object', { value: { password: 'hash' } }],
-])('misses what 0.8.0 has stored as %s, because it has lost its classes', async (_, stored) => {
+  ['a text of another serializer', 'own {"value":1}'],
+  ['an object of 0.8.0, which has lost its classes', { value: { password: 'hash' } }],
+])('misses %s', async (_, stored) => {
   await start();
   await cluster.finish(cluster.node('a').store.set('cache:key', stored));
   expect(await cacheOf('a').get('key')).toBeUndefined();
   expect(await cluster.finish(cacheOf('a').wrap('key', () => 'loaded'))).toBe('loaded');
-});
-
-it('stores what the Keyv of 0.8.0 takes for a miss, and still lists', async () => {
-  await start();
-  await passOn({ at: new Date(5) });
-  const earlier = new Keyv({ store: new Map([['keyv:key', cluster.node('b').store.peek('cache:key')]]) });
-  expect(await earlier.get('key')).toBeUndefined();
-  if (IS_KEYV_6) return;
-  const listed: unknown[] = [];
-  for await (const entry of earlier.iterator?.(undefined) ?? []) listed.push(entry);
-  expect(listed).toEqual([['key', undefined]]);
 });

@@ -103,6 +103,26 @@ describe('on an engine whose changes reach one node late', () => {
   });
 });
 
+it('lets a message wait for the end of a page of changes that leaves out its write', async () => {
+  await start('engine');
+  const { mirror, feed } = Reflect.get(storeOf('b').access.running(), 'running');
+  const { follow } = feed.engine;
+  const page: (() => void)[] = [];
+  feed.engine.follow = (after: number, changed: (change: unknown) => void, signal: AbortSignal) =>
+    follow(after, (change: unknown) => page.push(() => changed(change)), signal);
+  feed.following.abort();
+  await cluster.advance(1_000);
+  await storeOf('a').set('price', 1);
+  busOf('a').publish('changed', 'price');
+  await storeOf('a').set('reason', 'sale');
+  await storeOf('a').set('price', 2);
+  await cluster.advance(100);
+  expect([page.length, mirror.get('price')]).toEqual([3, undefined]);
+  for (const deliver of page.slice(1)) deliver();
+  await cluster.advance(100);
+  expect([seen, missed]).toEqual([[2], []]);
+});
+
 describe('in a mesh', () => {
   beforeEach(() => start('mesh'));
 

@@ -1,6 +1,7 @@
 /** Entries of the store: pages of keys, and single entries. */
 import { Delete, Get, Inject, Put, Req, Res } from '@nestjs/common';
 import { ClusterError, ClusterStore } from '@nest-cluster/core';
+import { withoutClaim } from '@nest-cluster/core/internal';
 import { BodyReader } from '../http/body-reader.js';
 import { OpenTo } from '../access/open-to.decorator.js';
 import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
@@ -144,7 +145,8 @@ export class KeysController {
     await this.audit.recordAction(request, { action: 'key.delete', target: key }, async () => {
       if (typeof expected === 'number')
         await this.conditionally(key, () => this.store.delete(key, { if: expected }));
-      else if (!this.store.has(key) || !(await this.store.delete(key, { ack }))) throw unknown(key);
+      else if (!this.store.has(key) || !(await this.store.delete(key, withoutClaim({ ack }))))
+        throw unknown(key);
     });
     answer(response, 200, { key, deleted: true });
   }

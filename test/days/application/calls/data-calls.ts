@@ -5,7 +5,7 @@ import { ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterBus, ClusterStore, OnClusterMessage, type ClusterMessage } from '@nest-cluster/core';
 import { ClusterSessions } from '@nest-cluster/session';
 import { Inject, Injectable } from '@nestjs/common';
-import { TICKET_MS, type Call, type DataVerb, type Note } from '../../story/notes.js';
+import { RULE_PREFIX, TICKET_MS, type Call, type DataVerb, type Note } from '../../story/notes.js';
 import { WORLD, type Surroundings } from '../surroundings.js';
 
 const WEEK_MS = 7 * 86_400_000;
@@ -47,7 +47,13 @@ export class DataCalls implements Record<DataVerb, (call: Call) => unknown> {
 
   async set({ key, id }: Call): Promise<void> {
     this.issueTicket(`ticket-${id}`).catch(() => undefined);
+    if (id % 2 === 0) this.changeRule(RULE_PREFIX + id).catch(() => undefined);
     await this.store.set(key, true);
+  }
+
+  @OnClusterMessage('rule')
+  checkRule({ body: { key, since } }: ClusterMessage<{ key: string; since: number }>): void {
+    if (this.store.ready && !this.store.has(key)) this.world.note({ type: 'lacked', key, since });
   }
 
   @OnClusterMessage('ticket')
@@ -124,6 +130,15 @@ export class DataCalls implements Record<DataVerb, (call: Call) => unknown> {
     await this.store.set(key, true, { ttl: TICKET_MS });
     this.world.note({ type: 'issued', key, since });
     this.bus.publish('ticket', key);
+  }
+
+  /** The later writes may share a page of changes with the first, which is then left out. */
+  private async changeRule(key: string): Promise<void> {
+    const since = this.world.now();
+    await this.store.set(key, 1);
+    this.bus.publish('rule', { key, since });
+    await this.store.set(`reason-${key}`, true);
+    await this.store.set(key, 2);
   }
 
   private get sessions(): ClusterSessions {

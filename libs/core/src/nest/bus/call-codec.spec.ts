@@ -1,13 +1,13 @@
 import type { Class } from '../methods.js';
 import { findRegistries } from '../transformer/registries.js';
-import { ResultCodec } from './forwarded-results.js';
+import { CallCodec } from './call-codec.js';
 
 jest.mock('../transformer/registries.js', () => ({
   ...jest.requireActual('../transformer/registries.js'),
   findRegistries: jest.fn(),
 }));
 
-function codecHiding(type: Class, field: string): ResultCodec {
+function codecHiding(type: Class, field: string): CallCodec {
   const table = new Map([[type, new Map([[field, {}]])]]);
   jest.mocked(findRegistries).mockReturnValueOnce([
     {
@@ -20,7 +20,7 @@ function codecHiding(type: Class, field: string): ResultCodec {
       getExposedProperties: () => [],
     },
   ]);
-  return new ResultCodec();
+  return new CallCodec();
 }
 
 const declareUser = () =>
@@ -32,11 +32,13 @@ const declareUser = () =>
 it.each([
   ['password', { name: 'ada', password: 'hash' }],
   ['token', { name: 'ada' }],
-])('keeps an excluded password only if the class of the caller hides it (it hides %s)', (field, fields) => {
+])('shows an excluded password only if the class of the caller hides it (it hides %s)', (field, fields) => {
   const [OfLeader, OfCaller] = [declareUser(), declareUser()];
   const result = codecHiding(OfCaller, field).decode(
     codecHiding(OfLeader, 'password').encode(new OfLeader()),
+    { listErrors: () => [] },
   );
   expect(result).toBeInstanceOf(OfCaller);
   expect(Object.entries(result as object)).toEqual(Object.entries(fields));
+  expect(result).toHaveProperty('password', 'hash');
 });

@@ -2,9 +2,9 @@
 import { handles } from '../events/handler.decorators.js';
 
 /**
- * A method with `@OnEvent()` also hears the events that other nodes emit, each at most once. It gets copies of their arguments, in
- * which instances of classes are plain objects, unless they have decorators of class-transformer. An event of this node reaches it as
- * before, with the original objects. Listeners without this decorator hear only their own node.
+ * A method with `@OnEvent()` also hears the events that other nodes emit, each at most once. It gets copies of their arguments. An
+ * instance keeps its class if its parameter declares that, or if it has decorators of class-transformer. An event of this node reaches
+ * it with the original objects. Listeners without this decorator hear only their own node.
  *
  * @example
  * ```ts

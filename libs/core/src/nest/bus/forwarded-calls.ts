@@ -1,7 +1,7 @@
 /** `@LeaderOnly({ forward: true })`: a call as a request to the leader, with its result or error as the answer (B3, N11). */
 import { isObservable, lastValueFrom } from 'rxjs';
 import { ClusterError } from '@nest-cluster/protocol';
-import { plainBody, isStream, FORWARDED } from '../../planes/index.js';
+import { isStream, FORWARDED } from '../../planes/index.js';
 import { codeOf, isObject } from '../../ports/unknown-value.js';
 import type { HandlerTarget } from '../events/handler.explorer.js';
 import {
@@ -16,7 +16,8 @@ import type { ClusterBus } from './cluster-bus.js';
 import { topicHandler } from './topic-handler.js';
 import { tracedCall, tracedHandler } from './traced-message.js';
 import type { ApplicationFilters } from '../http/application-filters.js';
-import { ResultCodec, type Returned } from './forwarded-results.js';
+import { CallCodec, type Encoded, type Instance, type Receiver } from './call-codec.js';
+import { listParameterClasses } from './declared-classes.js';
 import { decodeError, encodeError, type Thrown } from './forwarded-errors.js';
 import { declarationOf, metadataOf } from '../methods.js';
 import { traceparent } from '../tracing/traced.js';
@@ -40,7 +41,11 @@ const BOUND_PARAMETERS: Readonly<Record<string, readonly string[]>> = {
 
 const logger = new TextLogger('ClusterLeadership');
 
-type Outcome = Returned | Thrown;
+/** An error of a node of 0.9.0 has no instances. */
+type Outcome = Encoded | (Thrown & { readonly instances?: readonly Instance[] });
+
+/** A node of 0.9.0 passes this to `apply()`, which takes any object with a length. It sends an array without instances. */
+type Arguments = ArrayLike<unknown> & { readonly instances?: readonly Instance[] };
 
 /** Sends and answers the calls of one method. Returns a function that ends the answers. */
 export function forward(
@@ -66,25 +71,39 @@ export function forward(
       `${label} has ${bound}, which needs the connection of its client, so it cannot run on another node. ` +
         'Keep that part in the route, and forward a method that takes and returns data. For a stream, use ClusterBus.observe() or stream()',
     );
-  const results = new ResultCodec();
+  const codec = new CallCodec();
+  const listErrors = (): unknown[] => [...errors, ...filters.list().flatMap(({ catches }) => catches)];
+  const parameters = listParameterClasses([decorated]);
+  const receiver: Receiver = { parameters, listErrors, refusing: label };
   const lostClasses = new Set<string>();
   // Nest answers these with the last value of an Observable.
   const takesLastValue = ['http', 'graphql'].includes(originOf(decorated));
 
-  const run = async (args: unknown): Promise<Outcome> => {
+  const encodeArguments = (args: readonly unknown[]): Arguments => {
+    const { result, instances } = codec.encode(args);
+    const list = result as unknown[];
+    return instances.length === 0 ? list : Object.assign({ length: list.length, instances }, list);
+  };
+  const run = async (body: Arguments): Promise<Outcome> => {
     try {
+      const args = codec.decode({ result: Array.from(body), instances: body.instances ?? [] }, receiver);
       const result = await method.apply(instance, args as unknown[]);
       if (takesLastValue && isObservable(result))
-        return results.encode(await lastValueFrom(await leadership.runAsLeader(() => result)));
-      if (!isStream(result)) return results.encode(result);
+        return codec.encode(await lastValueFrom(await leadership.runAsLeader(() => result)));
+      if (!isStream(result)) return codec.encode(result);
       throw invalid(`${label} returns a stream, which is not forwarded; use ClusterBus.stream() with LEADER`);
     } catch (error) {
-      return encodeError(error);
+      const { result, instances } = codec.encode(encodeError(error));
+      return { ...(result as Thrown), instances };
     }
   };
   const settle = (outcome: Outcome): unknown => {
-    if (outcome.type === 'result') return results.decode(outcome);
-    const error = decodeError(outcome, [...errors, ...filters.list().flatMap(({ catches }) => catches)]);
+    if (outcome.type === 'result') return codec.decode(outcome, { listErrors });
+    const { instances = [], ...thrown } = outcome;
+    const error = decodeError(
+      codec.decode({ result: thrown, instances }, { listErrors }) as Thrown,
+      listErrors(),
+    );
     const [name] = outcome.classes ?? [];
     if (
       name &&
@@ -116,13 +135,15 @@ export function forward(
 
   forwarders.set(instance, {
     runHere: async (args) => {
-      const [copy, parent] = [plainBody(args), traceparent()];
+      const [copy, parent] = [encodeArguments(args), traceparent()];
       return settle(await keepOnlyWork(() => tracedHandler(topic, parent, () => run(copy))));
     },
-    sendToLeader: (args) => bus.turn.run(async () => settle(await request(plainBody(args)))),
+    sendToLeader: (args) => bus.turn.run(async () => settle(await request(encodeArguments(args)))),
   });
   const subscription = { type: 'message', topic, concurrency: CONCURRENCY } as const;
-  return bus.handlers.add(topicHandler(subscription, leadership, label, ({ body }) => run(body)));
+  return bus.handlers.add(
+    topicHandler(subscription, leadership, label, ({ body }) => run(body as Arguments)),
+  );
 }
 
 function findBoundDecorator(method: object): string | undefined {

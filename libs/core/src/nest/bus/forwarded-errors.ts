@@ -1,10 +1,9 @@
-/** The error of a forwarded call as plain data, and back (N11). */
+/** An error as an object that `CallCodec` can encode, and back (N11). */
 import { types } from 'node:util';
 import * as nest from '@nestjs/common';
 import { ClusterError, type ClusterErrorCode } from '@nest-cluster/protocol';
-import { plainBody } from '../../planes/index.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
-import { classesOf, isClass, type Class } from '../methods.js';
+import { classesOf, isClass, prototypeOf, type Class } from '../methods.js';
 import { exportOf } from '../options/optional-package.js';
 
 /** The exceptions of Nest's other transports, with their packages. */
@@ -44,21 +43,21 @@ export function encodeError(error: unknown, level = 0): Thrown {
       type: 'error',
       message: messageOf(error),
       fields: {},
-      ...(isData(error) && { value: plainBody(error) }),
+      ...(isData(error) && { value: error }),
     };
   const data = Object.entries(error).filter(([, value]) => isData(value));
   const common = {
     message: error.message,
-    fields: plainBody({ ...Object.fromEntries(data), name: error.name }) as object,
+    fields: { ...Object.fromEntries(data), name: error.name },
     classes: classesOf(error).map(({ name }) => name),
     stack: error.stack,
     ...(error.cause !== undefined && level < LEVELS_MAX && { cause: encodeError(error.cause, level + 1) }),
   };
   if (error instanceof ClusterError) return { ...common, type: 'cluster', code: error.code };
   if (error instanceof nest.HttpException)
-    return { ...common, type: 'http', status: error.getStatus(), content: plainBody(error.getResponse()) };
+    return { ...common, type: 'http', status: error.getStatus(), content: error.getResponse() };
   if ('getError' in error && typeof error.getError === 'function') {
-    const content = plainBody(Reflect.apply(error.getError, error, []));
+    const content: unknown = Reflect.apply(error.getError, error, []);
     for (const type of ['RpcException', 'WsException'] as const)
       if (common.classes.includes(type)) return { ...common, type, content };
   }
@@ -85,7 +84,10 @@ export function decodeError(thrown: Thrown, named: readonly unknown[]): unknown 
       writable: true,
       configurable: true,
     });
-  return type ? Object.setPrototypeOf(error, type.prototype) : error;
+  if (type) Object.setPrototypeOf(error, type.prototype);
+  // An inherited name is no field, which JSON would show.
+  if (error.name === Reflect.get(prototypeOf(error), 'name')) Reflect.deleteProperty(error, 'name');
+  return error;
 }
 
 function createBase(thrown: Thrown): Error {
@@ -106,7 +108,7 @@ function createBase(thrown: Thrown): Error {
 }
 
 /** Errors of drivers refer to their connections, which must not travel. */
-function isData(value: unknown, level = 0): boolean {
+export function isData(value: unknown, level = 0): boolean {
   if (!isObject(value)) return typeof value !== 'function' && typeof value !== 'symbol';
   if (types.isDate(value)) return true;
   const isPlain = Array.isArray(value) || classesOf(value).length <= 1;

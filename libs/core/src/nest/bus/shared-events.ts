@@ -7,15 +7,18 @@ import { bySeniority, ClusterError, type NodeInfo } from '@nest-cluster/protocol
 import { EVENTS, STARTING_TOPIC, withBuffers } from '../../planes/index.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { HandlerExplorer, type HandlerEnds, type HandlerTarget } from '../events/handler.explorer.js';
+import { ApplicationFilters } from '../http/application-filters.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { callMethod, declarationOf, metadataOf, peekProperty, prototypeOf } from '../methods.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_BUS, OWN_LEADERSHIP } from '../tokens.js';
 import { checkTopic } from './arguments.js';
 import type { ClusterBus } from './cluster-bus.js';
-import type { ClusterMessage } from './cluster-message.js';
 import { EmitterTap, type Emitter } from './emitter-tap.js';
-import { ResultCodec, type Returned } from './forwarded-results.js';
+import { describeBuiltIn } from './built-in-values.js';
+import { CallCodec, type Encoded } from './call-codec.js';
+import { listParameterClasses } from './declared-classes.js';
+import { EventListeners, type ListenerOptions } from './event-listeners.js';
 import { topicHandler } from './topic-handler.js';
 import { tracedCall } from './traced-message.js';
 
@@ -23,21 +26,34 @@ import { tracedCall } from './traced-message.js';
 const CONCURRENCY = 10_000;
 /** A pattern whose events cannot be sent is logged once in this time, in milliseconds. */
 const LOG_MS = 60_000;
+/** Deeper arguments are left to the codec, which ends a circular reference. */
+const LEVELS_MAX = 32;
+/** The kinds of objects whose data is in their fields or items. */
+const COPIED_KINDS: ReadonlySet<string> = new Set(['Object', 'Error', 'Array', 'Map', 'Set', 'Date']);
+
+/** The arguments of one `@OnEvent()`. */
+interface EventSubscription {
+  readonly event: unknown;
+  readonly options?: ListenerOptions;
+}
 
 @Injectable()
 export class SharedEvents {
   private readonly logger = new TextLogger('ClusterBus');
   private readonly taps: EmitterTap[] = [];
+  /** By topic. */
+  private readonly listeners = new Map<string, EventListeners>();
   /** The patterns that are sent, each with the time of its last error in the log. */
   private patterns = new Map<string, number>();
   /** The younger nodes that have been told of the gap at their start. */
   private readonly told = new WeakSet<NodeInfo>();
-  /** Made at the first event, because it loads class-transformer. */
-  private codec: ResultCodec | undefined;
+  /** Made at the first event with an instance, because it loads class-transformer. */
+  private codec: CallCodec | undefined;
 
   constructor(
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_LEADERSHIP) private readonly leadership: Leadership,
+    @Inject(ApplicationFilters) private readonly filters: ApplicationFilters,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
   ) {
     explorer.inspect({ instance: (instance) => this.findEmitter(instance) });
@@ -62,28 +78,35 @@ export class SharedEvents {
   private connect(label: string, { instance, method }: HandlerTarget): HandlerEnds {
     const { bus } = this;
     const name = declarationOf(method)?.name ?? '';
-    const call = bus.gate.guard(({ body, isRequest }: ClusterMessage) => {
-      const args = isRequest ? undefined : this.decodeArguments(body);
-      return Array.isArray(args) ? callMethod(instance, name, withBuffers(args)) : undefined;
-    });
-    const ends = this.readPatterns(label, method).map((pattern) => {
-      const subscription = { type: 'message', topic: EVENTS + pattern, concurrency: CONCURRENCY } as const;
-      checkTopic(subscription.topic);
+    const ends = this.readSubscriptions(label, method).map(({ event, options = {} }) => {
+      const topic = EVENTS + this.namePattern(event);
+      checkTopic(topic);
+      const listeners = this.listeners.getOrInsertComputed(
+        topic,
+        () => new EventListeners(topic, bus.handlers, (body, methods) => this.decodeArguments(body, methods)),
+      );
+      const call = bus.gate.guard(({ body }) => {
+        const args = listeners.readArguments(body);
+        return args && callMethod(instance, name, args);
+      });
+      const subscription = { type: 'message', topic, concurrency: CONCURRENCY } as const;
       const handler = topicHandler(subscription, this.leadership, label, call, bus.events);
-      return bus.handlers.add({ ...handler, glob: undefined });
+      return listeners.add({ method, options, handler });
     });
     this.updatePatterns();
     return { withModule: () => undefined, withServers: () => ends.forEach((end) => end()) };
   }
 
-  private readPatterns(label: string, method: object): string[] {
-    const listeners = [metadataOf(method, 'EVENT_LISTENER_METADATA') ?? []].flat() as { event: unknown }[];
-    if (listeners.length === 0) throw invalid(`${label} has @OnEveryNode(), but no @OnEvent(); add that`);
-    return listeners.map(({ event }) => {
-      if ([event].flat().some((part) => typeof part === 'symbol'))
-        throw invalid(`${label} listens to a symbol, which no other node knows; name the event by a string`);
-      return Array.isArray(event) ? (this.taps[0]?.nameOf(event) ?? event.join('.')) : String(event);
-    });
+  private readSubscriptions(label: string, method: object): EventSubscription[] {
+    const subscriptions = [metadataOf(method, 'EVENT_LISTENER_METADATA') ?? []].flat() as EventSubscription[];
+    if (subscriptions.length === 0) throw invalid(`${label} has @OnEveryNode(), but no @OnEvent(); add that`);
+    if (subscriptions.flatMap(({ event }) => event).some((part) => typeof part === 'symbol'))
+      throw invalid(`${label} listens to a symbol, which no other node knows; name the event by a string`);
+    return subscriptions;
+  }
+
+  private namePattern(event: unknown): string {
+    return Array.isArray(event) ? (this.taps[0]?.nameOf(event) ?? event.join('.')) : String(event);
   }
 
   /** Its own patterns count too, because a node that has just started has not heard those of the others yet. */
@@ -139,17 +162,37 @@ export class SharedEvents {
     }
   }
 
-  /** A listener may pass an entity on to its clients, and Nest's serializer finds `@Exclude()` only by the class (N11). */
-  private encodeArguments(args: unknown[]): unknown[] | Returned {
-    const codec = (this.codec ??= new ResultCodec());
-    const returned = codec.hasClasses ? codec.encode(args) : undefined;
-    return returned?.instances.length ? returned : args;
+  /** Most events are plain data, which the bus copies anyway. */
+  private encodeArguments(args: unknown[]): unknown {
+    if (!hasInstance(args)) return args;
+    const encoded = (this.codec ??= new CallCodec()).encode(args);
+    return encoded.instances.length > 0 ? encoded : encoded.result;
   }
 
-  private decodeArguments(body: unknown): unknown {
-    const hasInstances = isObject(body) && 'instances' in body;
-    return hasInstances ? (this.codec ??= new ResultCodec()).decode(body as Returned) : body;
+  private decodeArguments(body: object, methods: readonly object[]): unknown {
+    if (!('instances' in body)) return withBuffers(body);
+    return (this.codec ??= new CallCodec()).decode(body as Encoded, {
+      parameters: listParameterClasses(methods),
+      listErrors: () => this.filters.list().flatMap(({ catches }) => catches),
+    });
   }
+}
+
+/** The bus itself refuses what neither it nor the codec can send, such as a promise, and names its place. */
+function hasInstance(value: unknown, level = 0): boolean {
+  if (!isObject(value)) return false;
+  const name = Reflect.getPrototypeOf(value)?.constructor?.name ?? 'Object';
+  if (name === 'Date' || name === 'Buffer') return false;
+  if (level >= LEVELS_MAX) return true;
+  const isInside = (item: unknown): boolean => hasInstance(item, level + 1);
+  if (name === 'Object' || name === 'Array') return 'toJSON' in value || Object.values(value).some(isInside);
+  if (name === 'Map' || name === 'Set') return [...(value as Iterable<unknown>)].some(isInside);
+  const kind = Object.prototype.toString.call(value).slice(8, -1);
+  return (
+    'toJSON' in value ||
+    describeBuiltIn(value) !== undefined ||
+    (COPIED_KINDS.has(kind) && !('then' in value))
+  );
 }
 
 function invalid(problem: string): ClusterError {

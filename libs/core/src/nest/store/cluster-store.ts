@@ -3,6 +3,7 @@
  * hold it (S1). Values are copied on write and read (S9). A joining node first copies the store; until then
  * calls wait, and synchronous reads throw (S7).
  */
+import { UNCLAIMED } from './delete-claims.js';
 import { Readable } from 'node:stream';
 import { Inject, Injectable } from '@nestjs/common';
 import {
@@ -174,9 +175,9 @@ export class ClusterStore extends ReadableStore {
   }
 
   /**
-   * Resolves with true if the key existed. Rejects like
-   * `set`. With `if`, it deletes only an entry with this revision, and rejects like
-   * a conditional `set`.
+   * Resolves with true if this call has deleted an entry. Of simultaneous calls on all nodes, at most one does, unless `ack` is `local`
+   * or the guarantee is `best-effort`. Rejects like `set`. With `if`, it deletes only an entry with this revision, and rejects like a
+   * conditional `set`.
    */
   delete(key: string, options: StoreDeleteOptions = {}): Promise<boolean> {
     return this.turn.run(async () => {
@@ -198,7 +199,7 @@ export class ClusterStore extends ReadableStore {
         return this.keySpace.ephemeral.delete(key);
       }
       const remove = (): Promise<boolean> =>
-        this.inOrder(() => this.writes.current.delete(provider, key, checked(ack)));
+        this.inOrder(() => this.writes.current.delete(provider, key, checked(ack), !(UNCLAIMED in options)));
       return ack === 'local' && this.writes.current.storesAtOnce(key)
         ? remove()
         : this.admit('delete', key, 0, remove);
@@ -297,7 +298,7 @@ export class ClusterStore extends ReadableStore {
     return this.turn.run(() => this.backup.import(source, options));
   }
 
-  /** Leaves the keys with this prefix out of this node's exports and imports, like those of a cache. Call it at the start of each node. */
+  /** Leaves the keys with this prefix out of the exports and imports of all nodes, like those of a cache, while this node runs. */
   markTransient(prefix: string): void {
     this.backup.markTransient(prefix);
   }

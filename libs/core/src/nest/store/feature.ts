@@ -3,9 +3,11 @@ import { OWN_STORE } from '../tokens.js';
 import { EntryBackup } from './backup/entry-backup.js';
 import { ImportMarks } from './backup/import-marks.js';
 import { StoreBackup } from './backup/store-backup.js';
+import { TransientKeys } from './backup/transient-keys.js';
 import { ChosenWrites } from './chosen-writes.js';
 import { ClusterStore } from './cluster-store.js';
 import { ConditionalEntries } from './conditional-entries.js';
+import { DeleteClaims } from './delete-claims.js';
 import { MirrorPeers } from './engine/mirror-peers.js';
 import { KeySpace } from './key-space.js';
 import { KeyWrites } from './key-writes.js';
@@ -22,6 +24,7 @@ export const STORE: Feature = {
   providers: [
     ConditionalEntries,
     KeySpace,
+    DeleteClaims,
     KeyWrites,
     ChosenWrites,
     Takeovers,
@@ -35,6 +38,7 @@ export const STORE: Feature = {
     SessionBackup,
     EntryBackup,
     ImportMarks,
+    TransientKeys,
     StoreBackup,
   ],
   offers: [OWN_STORE, ClusterStore],

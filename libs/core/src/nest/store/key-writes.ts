@@ -31,6 +31,7 @@ import { FailingCalls } from '../warnings/failing-calls.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { settlesWithin } from '../with-timeout.js';
 import { ConditionalEntries } from './conditional-entries.js';
+import { DeleteClaims } from './delete-claims.js';
 import { outlastsClear } from './own-entries.js';
 import type { RestoredEntry, StoreWrites } from './store-writes.js';
 import { Takeovers } from './takeovers.js';
@@ -53,6 +54,8 @@ interface Route {
 /** The plain deletes of one key since this node last wrote it. */
 interface Deletes {
   calls: number;
+  /** How often a register of the key has been deleted meanwhile. The call that did so has resolved with true. */
+  endedRegisters: number;
 }
 
 @Injectable()
@@ -65,11 +68,16 @@ export class KeyWrites implements StoreWrites {
   constructor(
     @Inject(ConditionalEntries) private readonly conditional: ConditionalEntries,
     @Inject(Takeovers) readonly conditions: Takeovers,
+    @Inject(DeleteClaims) private readonly claims: DeleteClaims,
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(ClusterWarnings) warnings: ClusterWarnings,
   ) {
     this.failing = new FailingCalls('writes', warnings, decisions.runtime);
+    conditional.changes.subscribe(({ type, key }) => {
+      const deletes = type === 'deleted' && this.deletes.size > 0 && this.deletes.get(key);
+      if (deletes) deletes.endedRegisters++;
+    });
   }
 
   get hasConditionalEntries(): boolean {
@@ -88,7 +96,7 @@ export class KeyWrites implements StoreWrites {
   }
 
   /** Resolves with true if the key existed. */
-  delete(store: StoreProvider, key: string, ack: AckLevel): Promise<boolean> {
+  delete(store: StoreProvider, key: string, ack: AckLevel, isExclusive: boolean): Promise<boolean> {
     checkKey(key, STORE_DEFAULTS.keyBytesMax);
     const { conditional } = this;
     if (this.isDecided(key))
@@ -96,9 +104,10 @@ export class KeyWrites implements StoreWrites {
         key,
         store.read(key) !== undefined || !conditional.isDeclared(key),
         () => conditional.delete(key, PRESENT),
-        (isDone) => isDone || (!conditional.isDeclared(key) && this.deletePlain(store, key, ack)),
+        (isDone) =>
+          isDone || (!conditional.isDeclared(key) && this.deletePlain(store, key, ack, isExclusive)),
       );
-    const deleted = this.deletePlain(store, key, ack);
+    const deleted = this.deletePlain(store, key, ack, isExclusive);
     return ack === 'local' ? deleted : this.failing.watch(deleted);
   }
 
@@ -222,11 +231,19 @@ export class KeyWrites implements StoreWrites {
   }
 
   /** Also deletes a register that has not reached this node, unless this node writes the key again meanwhile. */
-  private async deletePlain(store: StoreProvider, key: string, ack: AckLevel): Promise<boolean> {
+  private async deletePlain(
+    store: StoreProvider,
+    key: string,
+    ack: AckLevel,
+    isExclusive: boolean,
+  ): Promise<boolean> {
     if (!this.asksQuorum(store, ack)) return store.delete(key, ack, bindFences());
     const startedAt = this.conditional.runtime.wall();
-    const time = store.lastWrite?.(key)?.time;
-    const deletes = this.deletes.get(key) ?? { calls: 0 };
+    const write = store.lastWrite?.(key);
+    const time = write?.time;
+    const claim = isExclusive && write && this.claims.prepareClaim(key, write);
+    const deletes = this.deletes.get(key) ?? { calls: 0, endedRegisters: 0 };
+    const { endedRegisters } = deletes;
     this.deletes.set(key, deletes);
     deletes.calls++;
     try {
@@ -234,14 +251,15 @@ export class KeyWrites implements StoreWrites {
       // The store holds the delete back or refuses it. The question must follow it.
       if (time !== undefined && store.read(key) !== undefined) await plain;
       const [wasPlain, { result: found }] = await Promise.all([plain, this.look(key)]);
-      if (found === 'plain') return wasPlain;
-      const register = await this.conditional.fence(key);
-      if (register === undefined || this.deletes.get(key) !== deletes) return wasPlain;
-      // A register that was created because the plain entry was gone must stay, or one delete would take effect twice.
-      const hasMoved = register.movedTime !== undefined && register.movedTime <= (time ?? Infinity);
-      const wasThere = found === 'conditional' && (time === undefined || isOlder(register, startedAt));
-      if (!hasMoved && !wasThere) return wasPlain;
-      return (await this.conditional.delete(key, PRESENT)).type === 'done' || wasPlain;
+      const register = found === 'plain' ? undefined : await this.conditional.fence(key);
+      if (register !== undefined && this.deletes.get(key) === deletes) {
+        // A register that was created because the plain entry was gone must stay, or one delete would take effect twice.
+        const hasMoved = register.movedTime !== undefined && register.movedTime <= (time ?? Infinity);
+        const wasThere = found === 'conditional' && (time === undefined || isOlder(register, startedAt));
+        if (hasMoved || wasThere)
+          return (await this.conditional.delete(key, PRESENT)).type === 'done' || (wasPlain && !claim);
+      }
+      return wasPlain && (!claim || (deletes.endedRegisters === endedRegisters && (await claim())));
     } finally {
       if (--deletes.calls === 0 && this.deletes.get(key) === deletes) this.deletes.delete(key);
     }

@@ -10,8 +10,8 @@ export interface StoreWrites {
   /** Whether this node has got the conditional entries, so that it can export them without a leader. */
   readonly hasConditionalEntries: boolean;
   write(store: StoreProvider, key: string, value: StoreValue, ttlMs: number, ack: AckLevel): Promise<void>;
-  /** Resolves with true if the key existed. */
-  delete(store: StoreProvider, key: string, ack: AckLevel): Promise<boolean>;
+  /** Resolves with true if the key existed. `isExclusive`: no other call may do so for the same entry, although that costs more. */
+  delete(store: StoreProvider, key: string, ack: AckLevel, isExclusive: boolean): Promise<boolean>;
   clear(store: StoreProvider, ack: AckLevel): Promise<void>;
   /** Whether a write of this key goes into this node's copy at once, where the budget of the store counts it. */
   storesAtOnce(key: string): boolean;

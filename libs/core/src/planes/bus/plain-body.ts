@@ -1,5 +1,6 @@
 import { types } from 'node:util';
 import { ClusterError } from '@nest-cluster/protocol';
+import { isObject } from '../../ports/unknown-value.js';
 
 /** The bus sends no deeper values. The limit also ends circular references. */
 const LEVELS_MAX = 64;
@@ -7,13 +8,15 @@ const LEVELS_MAX = 64;
 /** `typed` keeps each `Date`, `Map` and `Set`. `json` keeps of them what `JSON.stringify` would. */
 export type BodyForm = 'typed' | 'json';
 
+/** Sees each copied object, with the result of `toJSON()` and the object that has that method. Without one, both are the same. */
+type CopyWatcher = (copy: object, value: object, given: object) => void;
+
 /**
  * Applications publish entities and any kind of binary data, and the bus only sends plain objects and `Uint8Array`. This copies
  * the fields of an instance, or takes the result of its `toJSON()`. Subclasses of built-in types become their base type.
- * `noteBuffer` is called for each `Buffer`.
  */
-export function plainBody(value: unknown, form: BodyForm = 'typed', noteBuffer?: () => void): unknown {
-  return plain(value, '', form, 0, noteBuffer);
+export function plainBody(value: unknown, form: BodyForm = 'typed', watch?: CopyWatcher): unknown {
+  return plain(value, '', form, 0, watch);
 }
 
 function plain(
@@ -21,18 +24,23 @@ function plain(
   key: string | number,
   form: BodyForm,
   level: number,
-  noteBuffer?: () => void,
+  watch?: CopyWatcher,
 ): unknown {
   const value = replaced(given, key, form);
   if (typeof value === 'function' || typeof value === 'symbol') return undefined;
-  if (typeof value !== 'object' || value === null) return value;
-  if (noteBuffer && Buffer.isBuffer(value)) noteBuffer();
+  if (!isObject(value)) return value;
+  const copy = copyObject(value, form, level, watch);
+  if (isObject(copy)) watch?.(copy, value, given as object);
+  return copy;
+}
+
+function copyObject(value: object, form: BodyForm, level: number, watch?: CopyWatcher): unknown {
   if (types.isAnyArrayBuffer(value)) return new Uint8Array(value);
   if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
   if (level >= LEVELS_MAX)
     throw new ClusterError('CLUSTER_VALUE_INVALID', 'the data has a circular reference, or too many levels');
   const inner = (item: unknown, name: string | number = ''): unknown =>
-    plain(item, name, form, level + 1, noteBuffer);
+    plain(item, name, form, level + 1, watch);
   if (Array.isArray(value)) return Array.from(value, inner);
   if (types.isBoxedPrimitive(value)) return inner(value.valueOf());
   if (form === 'typed') {

@@ -34,7 +34,8 @@ export type SpaceName =
   | 'limits'
   | 'store'
   | 'timeouts'
-  | 'topic';
+  | 'topic'
+  | 'transient';
 
 /** An entry of this node or of another live one. */
 export interface SeenEntry {

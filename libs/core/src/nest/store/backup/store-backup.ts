@@ -79,11 +79,11 @@ export class StoreBackup {
   jobs!: RecordBackup;
   /** Called when the export of a whole cluster has been imported. */
   afterImport: (() => Promise<void>) | undefined;
-  private readonly transient = new TransientKeys();
 
   constructor(
     @Inject(EntryBackup) private readonly entries: EntryBackup,
     @Inject(SessionBackup) private readonly sessions: SessionBackup,
+    @Inject(TransientKeys) private readonly transient: TransientKeys,
     @Inject(ImportMarks) private readonly marks: ImportMarks,
     @Inject(StoreAccess) private readonly access: StoreAccess,
     @Inject(ChosenWrites) private readonly writes: ChosenWrites,

@@ -62,6 +62,7 @@ export class MirrorStore implements StoreProvider {
   readonly reportsEachChange = true;
   isReady = false;
   isLagging = false;
+  private isReviewDue = false;
   private unreadableAt = -Infinity;
   private running: Running | undefined;
   private listedEra: string | undefined;
@@ -133,7 +134,7 @@ export class MirrorStore implements StoreProvider {
       mirror,
       this.reserved,
       {
-        advanced: () => this.isReady && this.awaited?.review?.(),
+        advanced: () => this.reviewAtTurnEnd(),
         ready: () => {
           // An engine that has lost the last write of this node may never reach its revision.
           this.requests.lastRevision = Math.min(this.requests.lastRevision, mirror.revision);
@@ -423,6 +424,16 @@ export class MirrorStore implements StoreProvider {
   private change(write: RequestedWrite): Promise<number> {
     checkOwnKey(write.key);
     return this.requests.write(write, this.started());
+  }
+
+  /** A page of changes leaves out a version that it overwrites later, so the copy has that write only at the end of the page (B9). */
+  private reviewAtTurnEnd(): void {
+    if (this.isReviewDue || !this.isReady || this.awaited?.review === undefined) return;
+    this.isReviewDue = true;
+    this.runtime.turnEnd(() => {
+      this.isReviewDue = false;
+      this.awaited?.review?.();
+    });
   }
 
   private async awaitCopies(): Promise<void> {
