@@ -44,12 +44,17 @@ export function findDeclaredClass(usable: readonly string[], declared: readonly 
       restorable.getOrInsertComputed(
         type,
         () =>
-          !String(type).endsWith('{ [native code] }') && !hasPrivateMembers(Object.create(type.prototype)),
+          !readSource(type).endsWith('{ [native code] }') &&
+          !hasPrivateMembers(Object.create(type.prototype)),
       ),
     );
 }
 
 /** No copy of the instance can have a member whose name begins with `#`. */
 export function hasPrivateMembers(instance: object): boolean {
-  return classesOf(instance).some((type) => PRIVATE_MEMBER.test(String(type)));
+  return classesOf(instance).some((type) => PRIVATE_MEMBER.test(readSource(type)));
+}
+
+function readSource(type: Class): string {
+  return Function.prototype.toString.call(type);
 }
