@@ -210,8 +210,10 @@ export class ClusterKeyv {
     if (!this.store.ready) return;
     for (const key of await this.keysOf([namespace])) {
       const value = await this.store.get<Value>(key);
-      if (value !== undefined && !this.isOutdated(key))
-        yield [key.slice(this.prefix.length), this.forms.unpackListed(value) as Value];
+      if (value === undefined || this.isOutdated(key)) continue;
+      const probe = this.keys.isListedAsItIs && this.forms.makeProbe(value);
+      if (probe) yield ['\0', probe as Value];
+      yield [key.slice(this.prefix.length), this.forms.unpackListed(value) as Value];
     }
   }
 

@@ -13,11 +13,12 @@ export class StoredForms {
   hasKeyv = false;
   /** Set if the adapter has turned off the serializer of its Keyv. */
   parse: TextParser | undefined;
-  private hasGotText = false;
+  /** Undefined until its Keyv has written, or has been probed. */
+  private isSerialized: boolean | undefined;
 
   pack(value: unknown): unknown {
     if (!this.hasKeyv) return value;
-    this.hasGotText = typeof value === 'string';
+    this.isSerialized = typeof value === 'string';
     return typeof value === 'object' ? packValue(value) : value;
   }
 
@@ -40,7 +41,24 @@ export class StoredForms {
    */
   unpackListed(stored: unknown): unknown {
     const value = this.unpack(stored) ?? NO_VALUE;
-    return this.hasGotText && typeof value === 'object' ? JSON.stringify(value, replaceAsKeyv) : value;
+    if (!this.isSerialized || typeof value !== 'object') return value;
+    try {
+      return JSON.stringify(value, replaceAsKeyv);
+    } catch {
+      // No text can hold a circular value.
+      return NO_VALUE;
+    }
+  }
+
+  /**
+   * A value for the iterator of a Keyv 5, if it must be known whether that serializes before it gets `stored`. Only one that does not
+   * awaits this object. Both skip it, because its key has no namespace and it has expired.
+   */
+  makeProbe(stored: unknown): object | undefined {
+    if (this.isSerialized !== undefined || this.parse || !isPacked(stored)) return undefined;
+    this.isSerialized = true;
+    // oxlint-disable-next-line unicorn/no-thenable
+    return Object.defineProperty({ expires: 0 }, 'then', { get: () => void (this.isSerialized = false) });
   }
 }
 

@@ -21,6 +21,11 @@ export class WholeKeys {
     return PLACEHOLDER;
   }
 
+  /** Whether a Keyv 5 has set a namespace that needs no placeholder. */
+  get isListedAsItIs(): boolean {
+    return Boolean(this.namespace) && !this.namespace?.includes(':');
+  }
+
   isPlaceholder(namespace: string): boolean {
     return namespace === PLACEHOLDER;
   }
@@ -32,8 +37,7 @@ export class WholeKeys {
     // The read that begins an iteration says nothing about cutting.
     if (given === PLACEHOLDER) this.reads--;
     const namespace = given === PLACEHOLDER ? this.namespace : given;
-    if (namespace !== this.namespace || (namespace && !namespace.includes(':')))
-      return yield* list(namespace);
+    if (namespace !== this.namespace || this.isListedAsItIs) return yield* list(namespace);
     let cuts: boolean | undefined;
     this.iterations++;
     try {

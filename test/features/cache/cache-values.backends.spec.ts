@@ -98,3 +98,18 @@ it.each([
   expect(await cacheOf('a').get('key')).toBeUndefined();
   expect(await cluster.finish(cacheOf('a').wrap('key', () => 'loaded'))).toBe('loaded');
 });
+
+it.each([
+  ['serializes', {}, new Date(5).toISOString()],
+  ['does not serialize', { serialize: undefined, deserialize: undefined, serialization: false }, new Date(5)],
+])('lists its values to a Keyv that %s, and has never written', async (_, options, at) => {
+  await start((store) => new Keyv({ store, namespace: 'shop' }));
+  await passOn(new Date(5));
+  const plain = Object.assign(
+    new Keyv({ store: new ClusterKeyv(cluster.node('b').store), namespace: 'shop' }),
+    options,
+  );
+  const listed: unknown[] = [];
+  for await (const entry of plain.iterator?.(undefined) ?? []) listed.push(entry);
+  expect(listed).toEqual([['key', IS_KEYV_6 ? new Date(5) : at]]);
+});

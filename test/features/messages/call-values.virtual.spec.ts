@@ -256,11 +256,12 @@ it('lets the method read an excluded field that toJSON() leaves out', async () =
 
 describe.each<[string, () => object]>([
   [
-    'several with that name',
+    'several different ones with that name',
     () => {
       const declare = () => {
         class Twin {
           @Exclude() password = 'secret';
+          greet() {}
         }
         return new Twin();
       };
@@ -286,6 +287,63 @@ describe.each<[string, () => object]>([
     const result = await cluster.finish(follower().get(Clustered).give());
     expect([(result as User).password, instanceToPlain(result)]).toEqual(['secret', {}]);
   });
+});
+
+it('tells apart classes with one name, as OmitType() makes them', async () => {
+  const declare = (mask: () => string, field: string) => {
+    class Mapped {
+      password = 'secret';
+      iban = 'secret';
+    }
+    Exclude()(Mapped.prototype, 'password');
+    Transform(mask)(Mapped.prototype, field);
+    return new (class extends Mapped {})();
+  };
+  const stars = () => '****';
+  const values = [declare(stars, 'iban'), declare(stars, 'iban'), declare(stars, 'other')];
+  expect(instanceToPlain(await passOn(values))).toEqual([instanceToPlain(values)]);
+});
+
+it('refuses an argument whose masked field would lose its class', async () => {
+  const declare = () => {
+    class Account {
+      @Transform(() => '****') iban = 'secret';
+    }
+    return new Account();
+  };
+  await expect(passOn([declare(), declare()])).rejects.toThrow('would not hide the field iban');
+});
+
+it('takes an argument whose toJSON() renames an exposed field', async () => {
+  @Exclude()
+  class Person {
+    @Expose({ name: 'first_name' }) firstName = 'ada';
+    toJSON() {
+      return instanceToPlain(this);
+    }
+  }
+  expect(await passOn(new Person())).toEqual([{ first_name: 'ada' }]);
+});
+
+it('leaves a decorated argument with #private fields plain, if it hides nothing', async () => {
+  class Wallet {
+    readonly #cents = 250;
+    @Expose() get euros(): number {
+      return this.#cents / 100;
+    }
+  }
+  expect(instanceToPlain(await passOn(new Wallet()))).toEqual([{}]);
+});
+
+it('leaves out the circular fields of an error, such as the connection of a driver', async () => {
+  const connection = new Box([]);
+  (connection.part as unknown[]).push(connection);
+  const [error] = await passOn(Object.assign(new Error('no database'), { connection, code: 'ECONNRESET' }));
+  expect([error instanceof Error, (error as Error).message, { ...(error as object) }]).toEqual([
+    true,
+    'no database',
+    { code: 'ECONNRESET' },
+  ]);
 });
 
 it('sends arguments that a node of 0.9.0 can pass to apply()', async () => {

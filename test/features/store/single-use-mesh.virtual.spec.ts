@@ -1,6 +1,7 @@
 /** K10: in a mesh, too, at most one `delete()` of an entry resolves with true. */
 import { ClusterKeyv } from '@nest-cluster/cache';
-import { registerLease, type ClusterOptions } from '@nest-cluster/core';
+import { Inject } from '@nestjs/common';
+import { ClusterStore, registerLease, type ClusterOptions } from '@nest-cluster/core';
 import { DeleteClaims, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, MemoryLeaseServer } from '@nest-cluster/testing';
 
@@ -103,6 +104,26 @@ it('deletes without any leader, and waits for one only once', async () => {
   const since = cluster.now;
   expect(await cluster.finish(store.delete('other'))).toBe(false);
   expect([cluster.now - since < 1_000, store.size]).toEqual([true, 0]);
+});
+
+it('does not hold up a shutdown of all nodes for a leader that will not come', async () => {
+  const waits: number[] = [];
+  class Tidy {
+    constructor(@Inject(ClusterStore) private readonly store: ClusterStore) {}
+    async onModuleDestroy() {
+      const since = cluster.now;
+      await this.store.delete('code');
+      waits.push(cluster.now - since);
+    }
+  }
+  cluster = await ClusterTestingModule.start({
+    time: 'virtual',
+    nodes: 2,
+    module: (node) => ({ imports: [node], providers: [Tidy] }),
+  });
+  await issue('code');
+  await cluster.finish(Promise.all(cluster.nodes.map(({ app }) => app.close())));
+  expect(waits.map((ms) => ms < 1_000)).toEqual([true, true]);
 });
 
 it('claims nothing for a cache, or with ack: local', async () => {

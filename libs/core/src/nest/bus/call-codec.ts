@@ -10,7 +10,7 @@ import { isObject } from '../../ports/unknown-value.js';
 import { classesOf, type Class } from '../methods.js';
 import { DecoratedClasses } from '../transformer/decorated-classes.js';
 import { describeBuiltIn, restoreBuiltIn, type BuiltIn } from './built-in-values.js';
-import { findDeclaredClass, listUsableClasses } from './declared-classes.js';
+import { findDeclaredClass, hasPrivateMembers, listUsableClasses } from './declared-classes.js';
 import { decodeError, encodeError, isData, type Thrown } from './forwarded-errors.js';
 
 export interface Encoded {
@@ -26,6 +26,9 @@ export interface Instance {
   /** Its nearest class with decorators. Null without one, or if `toJSON()` has replaced its fields, so that its methods would not work. */
   readonly className: string | null;
   readonly excluded: readonly string[];
+  readonly signature?: string;
+  /** The fields that only its class would mask, or keep to a group. */
+  readonly masked?: readonly string[];
   /** The classes by which a parameter may declare it. */
   readonly usable?: readonly string[];
   /** The excluded fields that `toJSON()` has left out. */
@@ -90,13 +93,20 @@ export class CallCodec {
     const usable = isArgument && hasFields && value === given ? listUsableClasses(value) : [];
     if (!own && !outer && !error) return usable.length > 0 ? { usable } : undefined;
     const excluded = new Set([own, outer].flatMap((type) => this.decorated.listExcluded(type, copy)));
+    // `toJSON()` may have given the fields the names under which the serializer shows them.
+    if (outer && value !== given)
+      for (const alias of this.decorated.outline(outer).aliases) excluded.delete(alias);
+    const type = hasFields ? own : undefined;
+    const { signature, masked = [] } = type ? this.decorated.outline(type) : {};
     const omitted = Object.entries(value === given ? {} : given).filter(
       ([name, field]) =>
         !(name in copy) && this.decorated.listExcluded(outer, given).includes(name) && isData(field),
     );
     return {
-      className: own && hasFields ? own.name : null,
+      className: type?.name ?? null,
       excluded: [...excluded],
+      ...(signature && { signature }),
+      ...(masked.length > 0 && { masked }),
       ...(usable.length > 0 && { usable }),
       ...(omitted.length > 0 && { omitted: this.encode(Object.fromEntries(omitted)) }),
       ...(error && { error: this.encode({ ...encodeError(error), fields: { name: error.name } }) }),
@@ -104,18 +114,27 @@ export class CallCodec {
   }
 
   private restore(copy: object, instance: Instance, declared: readonly Class[], receiver: Receiver): object {
-    const { className, excluded, usable = [], omitted, builtIn, error } = instance;
+    const { className, excluded, masked = [], omitted, builtIn, error } = instance;
     if (builtIn) return restoreBuiltIn(copy, builtIn);
     const inner: Receiver = { listErrors: () => [...declared, ...receiver.listErrors()] };
     const object = error
       ? toError(copy, decodeError(this.decode(error, inner) as Thrown, inner.listErrors()))
       : copy;
-    const type = this.chooseClass(className, findDeclaredClass(usable, declared));
+    const findValue = (names: readonly string[]): string | undefined =>
+      names.find((name) => Reflect.get(object, name) !== undefined);
+    const found = this.chooseClass(instance, declared);
+    // The members of such a class would throw, so an argument gets it only if it has something to hide.
+    const isNeedless =
+      found &&
+      receiver.refusing &&
+      findValue([...excluded, ...masked]) === undefined &&
+      hasPrivateMembers(Object.create(found.prototype));
+    const type = isNeedless ? undefined : found;
     if (type) Object.setPrototypeOf(object, type.prototype);
     // Another version of the application, or its minifier, may have given this name to a class that hides other fields.
     const hidden = this.decorated.listExcluded(type && this.decorated.findNearest(object), object);
     const exposed = excluded.filter((name) => Object.hasOwn(object, name) && !hidden.includes(name));
-    const leaked = exposed.find((name) => Reflect.get(object, name) !== undefined);
+    const leaked = findValue(type ? exposed : [...exposed, ...masked]);
     if (leaked !== undefined && receiver.refusing) throw refuseField(receiver.refusing, leaked, className);
     // Neither the serializer nor JSON shows a field that is not enumerable.
     for (const name of exposed) Object.defineProperty(object, name, { enumerable: false });
@@ -125,11 +144,15 @@ export class CallCodec {
   }
 
   /** A declared class also tells apart two with one name. It gives way to a subclass with decorators. */
-  private chooseClass(className: string | null, declared: Class | undefined): Class | undefined {
+  private chooseClass(
+    { className, signature, usable = [] }: Instance,
+    classes: readonly Class[],
+  ): Class | undefined {
+    const declared = findDeclaredClass(usable, classes);
     if (className === null) return declared;
     const isCovered =
       declared && this.decorated.findNearest(Object.create(declared.prototype))?.name === className;
-    return isCovered ? declared : (this.decorated.findByName(className) ?? declared);
+    return isCovered ? declared : (this.decorated.findByName(className, signature) ?? declared);
   }
 }
 
@@ -143,10 +166,10 @@ function refuseField(method: string, field: string, className: string | null): C
   const cause =
     className === null
       ? 'its class has a toJSON() that shows the field'
-      : `the leader has no class ${className} that hides the field, or several with that name`;
+      : `the leader has no class ${className} that hides the field, or several different ones with that name`;
   return new ClusterError(
     'CLUSTER_VALUE_INVALID',
-    `${method} did not run: @Exclude() would not hide the field ${field} of an argument, because ${cause}. ` +
+    `${method} did not run: a serializer would not hide the field ${field} of an argument, because ${cause}. ` +
       'Pass instanceToPlain() of it to leave the field out, or a plain copy to keep it',
   );
 }

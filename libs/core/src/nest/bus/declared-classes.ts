@@ -9,7 +9,7 @@ const PRIVATE_MEMBER = /\.#[\w$]|__classPrivateField|_class_private_|__private(?
 
 /** By the prototype of instances. */
 const usableNames = new WeakMap<object, readonly string[]>();
-const restorable = new WeakMap<Class, boolean>();
+const privateUsers = new WeakMap<Class, boolean>();
 
 /** For each position, the classes that these methods declare there. */
 export function listParameterClasses(methods: readonly object[]): Class[][] {
@@ -24,6 +24,8 @@ export function listParameterClasses(methods: readonly object[]): Class[][] {
 
 /** The names of the instance's class, and of each ancestor that would answer as it does, because none of its members is overridden. */
 export function listUsableClasses(instance: object): readonly string[] {
+  // Such fields do not travel, and Node's own classes keep their state in them.
+  if (Object.getOwnPropertySymbols(instance).length > 0) return [];
   return usableNames.getOrInsertComputed(Reflect.getPrototypeOf(instance) ?? instance, () => {
     const classes = classesOf(instance).slice(0, -1);
     const overrides = (ancestor: Class, { prototype }: Class): boolean =>
@@ -40,19 +42,17 @@ export function listUsableClasses(instance: object): readonly string[] {
 export function findDeclaredClass(usable: readonly string[], declared: readonly Class[]): Class | undefined {
   return usable
     .flatMap((name) => declared.filter((type) => type.name === name))
-    .find((type) =>
-      restorable.getOrInsertComputed(
-        type,
-        () =>
-          !readSource(type).endsWith('{ [native code] }') &&
-          !hasPrivateMembers(Object.create(type.prototype)),
-      ),
+    .find(
+      (type) =>
+        !readSource(type).endsWith('{ [native code] }') && !hasPrivateMembers(Object.create(type.prototype)),
     );
 }
 
 /** No copy of the instance can have a member whose name begins with `#`. */
 export function hasPrivateMembers(instance: object): boolean {
-  return classesOf(instance).some((type) => PRIVATE_MEMBER.test(readSource(type)));
+  return classesOf(instance).some((type) =>
+    privateUsers.getOrInsertComputed(type, () => PRIVATE_MEMBER.test(readSource(type))),
+  );
 }
 
 function readSource(type: Class): string {

@@ -3,7 +3,7 @@ import { types } from 'node:util';
 import * as nest from '@nestjs/common';
 import { ClusterError, type ClusterErrorCode } from '@nest-cluster/protocol';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
-import { classesOf, isClass, prototypeOf, type Class } from '../methods.js';
+import { classesOf, isClass, peekProperty, prototypeOf, type Class } from '../methods.js';
 import { exportOf } from '../options/optional-package.js';
 
 /** The exceptions of Nest's other transports, with their packages. */
@@ -86,7 +86,7 @@ export function decodeError(thrown: Thrown, named: readonly unknown[]): unknown 
     });
   if (type) Object.setPrototypeOf(error, type.prototype);
   // An inherited name is no field, which JSON would show.
-  if (error.name === Reflect.get(prototypeOf(error), 'name')) Reflect.deleteProperty(error, 'name');
+  if (error.name === peekProperty(prototypeOf(error), 'name')) Reflect.deleteProperty(error, 'name');
   return error;
 }
 

@@ -70,13 +70,19 @@ export class DeleteClaims {
     const until = decisions.runtime.mono() + TTL_MS / 2;
     return () =>
       new Promise((settle) => {
-        if (this.hasGivenUp && decisions.leaderName === '') return settle(false);
+        if (decisions.leaderName === '' && (this.hasGivenUp || this.isClusterStopping)) return settle(false);
         const waiting = { claim, lastSeen, until, settle };
         const queue = this.queues.get(register);
         if (queue !== undefined) return void queue.push(waiting);
         this.queues.set(register, [waiting]);
         void decisions.track(() => this.sendClaims(register));
       });
+  }
+
+  /** No node will lead again. */
+  private get isClusterStopping(): boolean {
+    const bus = this.node.running?.data.bus;
+    return bus === undefined || bus.nodes().every((node) => bus.isLeaving(node));
   }
 
   private async sendClaims(key: string): Promise<void> {
@@ -98,7 +104,7 @@ export class DeleteClaims {
       } catch (error) {
         const mayPass =
           codeOf(error) === 'CLUSTER_NO_LEADER' || codeOf(error) === 'CLUSTER_QUORUM_UNAVAILABLE';
-        const isOver = !mayPass || ++waits >= WAITS_MAX;
+        const isOver = !mayPass || ++waits >= WAITS_MAX || this.isClusterStopping;
         this.hasGivenUp ||= isOver && mayPass;
         this.settleCalls(key, () => (isOver ? false : undefined));
       }

@@ -7,7 +7,16 @@ import bundledStorages from './bundled-storages.cjs';
 import { hasBundledTransformer } from './hidden-copies.js';
 
 /** By class, and by the name of a field. A decorator of the class itself has no name. */
-type DecoratedFields = ReadonlyMap<Class, ReadonlyMap<string | undefined, unknown>>;
+type DecoratedFields = ReadonlyMap<Class, ReadonlyMap<string | undefined, Decorator | readonly Decorator[]>>;
+
+export interface Decorator {
+  readonly options?: {
+    readonly name?: string;
+    readonly groups?: readonly string[];
+    readonly toClassOnly?: boolean;
+  };
+  readonly transformFn?: unknown;
+}
 
 /** `@nestjs/mapped-types` reads it in the same way. */
 export interface TransformerRegistry {

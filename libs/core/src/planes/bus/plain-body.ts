@@ -48,7 +48,23 @@ function copyObject(value: object, form: BodyForm, level: number, watch?: CopyWa
     if (types.isSet(value)) return new Set(Array.from(value, inner));
     if (types.isMap(value)) return new Map(Array.from(value, ([name, item]) => [inner(name), inner(item)]));
   }
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, inner(field, name)]));
+  const fields = Object.entries(value);
+  // The error of a driver refers to its connection.
+  const kept = types.isNativeError(value)
+    ? fields.filter(([, field]) => !isCircular(field, new Map([[value, false]])))
+    : fields;
+  return Object.fromEntries(kept.map(([name, field]) => [name, inner(field, name)]));
+}
+
+/** `isDone` has each object that was met: false while its fields are searched. */
+function isCircular(value: unknown, isDone: Map<object, boolean>, level = 0): boolean {
+  if (!isObject(value) || ArrayBuffer.isView(value) || 'toJSON' in value || isDone.get(value)) return false;
+  if (isDone.has(value) || level >= LEVELS_MAX) return true;
+  isDone.set(value, false);
+  const parts = types.isMap(value) || types.isSet(value) ? [...value] : Object.values(value);
+  if (parts.some((part) => isCircular(part, isDone, level + 1))) return true;
+  isDone.set(value, true);
+  return false;
 }
 
 /** As in JSON, `toJSON()` gets the key, and is not called on its own result. */
