@@ -11,6 +11,7 @@ import type { LastWrite } from '../../ports/store-provider.js';
 import { codeOf } from '../../ports/unknown-value.js';
 import { Decisions } from '../coordination/decisions.js';
 import { LocalNode } from '../node/local-node.js';
+import { settlesWithin } from '../with-timeout.js';
 import type { StoreWriteOptions } from './store-options.js';
 
 const REGISTERS = 1_024;
@@ -19,6 +20,8 @@ const CLAIMS_PER_REGISTER = 64;
 const TTL_MS = 600_000;
 /** A claim outlasts a change of the leader, because it waits so many times for `writeTimeoutMs`. */
 const WAITS_MAX = 3;
+/** The wait of a claim while all nodes shut down, in milliseconds. */
+const LAST_WAIT_MS = 250;
 /** A claim is a hash of the entry, followed by one of the call. */
 const [ENTRY_LENGTH, CALL_LENGTH] = [11, 5];
 const CLAIM = new RegExp(`.{${ENTRY_LENGTH + CALL_LENGTH}}`, 'gu');
@@ -68,15 +71,21 @@ export class DeleteClaims {
     const claim = entry.toString('base64url').slice(0, ENTRY_LENGTH) + call.slice(0, CALL_LENGTH);
     const lastSeen = readClaims(decisions.embedded.peek(register)).at(-1);
     const until = decisions.runtime.mono() + TTL_MS / 2;
-    return () =>
-      new Promise((settle) => {
-        if (decisions.leaderName === '' && (this.hasGivenUp || this.isClusterStopping)) return settle(false);
-        const waiting = { claim, lastSeen, until, settle };
-        const queue = this.queues.get(register);
-        if (queue !== undefined) return void queue.push(waiting);
-        this.queues.set(register, [waiting]);
-        void decisions.track(() => this.sendClaims(register));
-      });
+    return async () => {
+      const isStopping = this.isClusterStopping;
+      if (decisions.leaderName === '' && (this.hasGivenUp || isStopping)) return false;
+      const hasWon = new Promise<boolean>((settle) =>
+        this.enqueue(register, { claim, lastSeen, until, settle }),
+      );
+      if (!isStopping) return decisions.track(() => hasWon);
+      // The leader that this node knows may have stepped down already.
+      return (await settlesWithin(LAST_WAIT_MS, hasWon, decisions.runtime)) && hasWon;
+    };
+  }
+
+  private enqueue(register: string, waiting: Waiting): void {
+    const queue = this.queues.getOrInsert(register, []);
+    if (queue.push(waiting) === 1) void this.sendClaims(register);
   }
 
   /** No node will lead again. */
