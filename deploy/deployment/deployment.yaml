@@ -65,6 +65,8 @@ spec:
           env:
             - name: PORT
               value: '3000'
+            - name: CLUSTER_NAME
+              value: '@nest-cluster/demo'
             - name: CLUSTER_STRATEGY
               value: kubernetes
             # A label of the headless Service, whose name an overlay may change.

@@ -69,6 +69,8 @@ spec:
           env:
             - name: PORT
               value: '3000'
+            - name: CLUSTER_NAME
+              value: '@nest-cluster/demo'
             - name: CLUSTER_STRATEGY
               value: statefulset
             - name: CLUSTER_SIZE

@@ -95,7 +95,9 @@ export class Shop {
     const folder = buildApplication(nest);
     const [postgres, redis] = await Promise.all([PostgresServer.start(), startRedis()]);
     return new Shop(folder, postgres, redis, {
-      ...(backend === 'mesh' ? await DemoCluster.environment(3) : { CLUSTER_ENGINE: urlOf(postgres.port) }),
+      ...(backend === 'mesh'
+        ? await DemoCluster.environment(3)
+        : { CLUSTER_NAME: 'shop', CLUSTER_ENGINE: urlOf(postgres.port) }),
       CLUSTER_MANAGEMENT_TOKEN: MANAGEMENT_TOKEN,
       NO_COLOR: '1',
       NODE_ENV: 'production',

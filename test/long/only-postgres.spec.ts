@@ -45,7 +45,7 @@ describePostgres('an application with only PostgreSQL', () => {
   }
 
   async function startReplica(): Promise<string> {
-    const env = { NODE_ENV: 'production', DATABASE_URL: urlOf(server.port) };
+    const env = { NODE_ENV: 'production', CLUSTER_NAME: 'shop', DATABASE_URL: urlOf(server.port) };
     const child = fork('dist/main.js', { cwd: folder, env, execArgv: [] });
     children.push(child);
     const ended = once(child, 'exit').then(([code]) => Promise.reject(new Error(`it ended with ${code}`)));

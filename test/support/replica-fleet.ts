@@ -1,4 +1,4 @@
-/** Replicas that only know `CLUSTER_ENGINE`. Each has a network namespace, so none can reach another. Needs `unshare` and `ip`. */
+/** Replicas that only know their engine and their name. Each has a network namespace, so none can reach another. Needs `unshare` and `ip`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -217,7 +217,13 @@ export class ReplicaFleet {
     }).listen(join(this.folder, name));
     const child = spawn('unshare', [...ISOLATED, process.execPath, PROGRAM, this.folder, name], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      env: { PATH: process.env['PATH'], NO_COLOR: '1', NODE_ENV: 'production', CLUSTER_ENGINE: this.url },
+      env: {
+        PATH: process.env['PATH'],
+        NO_COLOR: '1',
+        NODE_ENV: 'production',
+        CLUSTER_NAME: 'fleet',
+        CLUSTER_ENGINE: this.url,
+      },
     }).once('exit', () => door.close());
     const replica = new ProcessDriver(child);
     this.all.set(replica, { name, log: linesOf(child), sockets });

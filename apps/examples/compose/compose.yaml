@@ -10,6 +10,7 @@ services:
     # The name for nginx. On a network that projects share, `app` also names the containers of the others.
     networks: { default: { aliases: [replicas] } }
     environment:
+      CLUSTER_NAME: compose
       CLUSTER_STRATEGY: dns
       # This service on the network of this project. Docker's DNS server returns one address for each replica.
       CLUSTER_DNS_QUERY: app.${COMPOSE_PROJECT_NAME}_default

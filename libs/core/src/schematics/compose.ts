@@ -1,4 +1,5 @@
 /** The Compose files of `nest add`, which run the built application in several containers: as a mesh, or on an engine. */
+import { asYamlText } from './names.js';
 
 /** On a network that projects share, the bare name of the service may lead to the server of another one. */
 const HOST = 'engine.${COMPOSE_PROJECT_NAME}_default';
@@ -32,6 +33,8 @@ export interface ComposedApplication {
   readonly path: string;
   /** The name of the Compose project. Undefined for that of the folder. */
   readonly project: string | undefined;
+  /** The value of `CLUSTER_NAME`. */
+  readonly cluster: string;
   readonly build: string | undefined;
   /** The arguments of `node`. */
   readonly words: readonly string[];
@@ -40,11 +43,11 @@ export interface ComposedApplication {
 
 export function engineComposeFile(engine: EngineName, application: ComposedApplication): string {
   const { url, settings } = SERVERS[engine];
-  const remark = 'This server is for development. In production, set CLUSTER_ENGINE to the URL of your own.';
+  const remark =
+    'This server is for development. In production, set CLUSTER_NAME as here, and CLUSTER_ENGINE to the URL of your own.';
   return `${renderService(application, remark, '')}\
-    depends_on: [engine]
-    environment:
       CLUSTER_ENGINE: ${url}
+    depends_on: [engine]
   engine:
     ${settings.join('\n    ')}
     volumes: ['data:/data']
@@ -74,14 +77,13 @@ export function meshComposeFile(
   const remark = 'Compose reads the secret from .env. Do not commit that file.';
   return `# Once:  node -e "fs.appendFileSync('.env', os.EOL + 'REPLICA_SECRET=' + crypto.randomBytes(32).toString('hex') + os.EOL)"
 ${renderService(application, remark, hasDisk ? ", 'data:/data'" : '')}\
-    environment:
 ${DISCOVERY[strategy]}      CLUSTER_SIZE: ${application.size}
       CLUSTER_SECRET: \${REPLICA_SECRET:?run the first line of ${application.path}}
 ${hasDisk ? DISK : ''}`;
 }
 
 function renderService(
-  { path, project, build, words, size }: ComposedApplication,
+  { path, project, cluster, build, words, size }: ComposedApplication,
   remark: string,
   volumes: string,
 ): string {
@@ -102,5 +104,7 @@ services:
     volumes: ['.:/app:ro'${volumes}]
     ports: ['3000']
     deploy: { replicas: ${size} }
+    environment:
+      CLUSTER_NAME: ${asYamlText(cluster)}
 `;
 }

@@ -185,7 +185,7 @@ describe('a monorepo', () => {
     );
     const [first, second] = ['k8s', 'k8s/billing'].map(
       (folder) =>
-        /CLUSTER_NAME, value: (\S*)/u.exec(files.get(`${folder}/base/deployment.yaml`) ?? '')?.[1] ?? name,
+        /CLUSTER_NAME, value: '?([^\s']*)/u.exec(files.get(`${folder}/base/deployment.yaml`) ?? '')?.[1],
     );
     expect(first).toBe(name);
     expect(second).not.toBe(name);

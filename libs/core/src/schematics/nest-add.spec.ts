@@ -26,6 +26,7 @@ describe('nest add @nest-cluster/core', () => {
         ['@nest-cluster/core', `@nest-cluster/${name}`, ...clients].sort(),
       );
       expect(files.get('compose.cluster.yaml')?.match(/CLUSTER_\w+: \w+/gu)).toEqual([
+        'CLUSTER_NAME: shop',
         `CLUSTER_ENGINE: ${name}`,
       ]);
       expect(files.get('src/app.module.ts')).toContain('imports: [ClusterModule.forRoot()]');
@@ -57,6 +58,12 @@ describe('nest add @nest-cluster/core', () => {
       expect(files.get('compose.cluster.yaml')).toContain(`${name}.\${COMPOSE_PROJECT_NAME}_default`);
     },
   );
+
+  it.each(['gossip', 'postgres'] as const)('names the cluster in the Compose file for %s', (strategy) => {
+    const files = application();
+    add(files, { strategy });
+    expect(files.get('compose.cluster.yaml')).toContain('environment:\n      CLUSTER_NAME: shop\n');
+  });
 
   it('warns that MikroORM would drop the tables', () => {
     const { messages } = add(application({ '@mikro-orm/postgresql': '6' }), { strategy: 'auto' });

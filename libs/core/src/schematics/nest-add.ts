@@ -20,6 +20,7 @@ import {
 } from './edits.js';
 import { addKubernetes } from './kubernetes/add-kubernetes.js';
 import { hasDefaultVersion } from './kubernetes/http-server.js';
+import { nameCluster } from './names.js';
 import { findPackageManager } from './package-manager.js';
 import { readProject, type Project } from './project.js';
 import { writeProbes } from './public-probes.js';
@@ -62,7 +63,7 @@ export function nestAdd(given: NestAddOptions): (tree: Tree, context: Context) =
     closeInTest(tree, project.sourceRoot);
     if (options.strategy === 'postgres' && manifest.dependencies?.['@mikro-orm/postgresql'] !== undefined)
       report.logger.warn(
-        `Add schemaGenerator: { ignoreSchema: ['nest_cluster'] } to the options of MikroORM, or it drops the tables of the cluster`,
+        `Add schemaGenerator: { ignoreSchema: ['nest_cluster'] } to the options of MikroORM, or a node that shares its database does not start`,
       );
     if (options.platform === 'compose') added.push(...addCompose(tree, report, manifest, project, options));
     else added.push(options.strategy === 'statefulset' ? DISK : `@nest-cluster/${options.strategy}`);
@@ -210,10 +211,13 @@ function addCompose(
   const own = project.isDefault ? undefined : project.name?.toLowerCase().replace(/[^\w-]/gu, '-');
   const path = `compose.${own ?? 'cluster'}.yaml`;
   const build = readBuild(manifest, project, findPackageManager(tree, manifest).name);
-  const application = { path, project: own, build, words: readStart(manifest, project).words, size };
+  const cluster = nameCluster(manifest, project);
+  const application = { path, project: own, cluster, build, words: readStart(manifest, project).words, size };
   if (isEngineName(strategy)) {
     if (!tree.exists(path)) tree.create(path, engineComposeFile(strategy, application));
-    logger.info(`Set CLUSTER_ENGINE to the URL of your server, such as ${strategy}://user:password@host`);
+    logger.info(
+      `Set CLUSTER_ENGINE to the URL of your server, such as ${strategy}://user:password@host, and in production also CLUSTER_NAME=${cluster}`,
+    );
     return [`@nest-cluster/${strategy}`];
   }
   if (tree.exists(path)) return [];

@@ -1,8 +1,8 @@
 /** The part of `nest add` for Kubernetes: it writes the manifests and the Dockerfile, and prints the commands that remain. */
-import { posix } from 'node:path';
 import type { Manifest, Report, Tree } from '../application.js';
 import { isEngineName, type EngineName } from '../compose.js';
 import { findTarballs, isFromGit, packCommand } from '../dependencies.js';
+import { nameCluster, nameObjects } from '../names.js';
 import { findPackageManager, type PackageManager } from '../package-manager.js';
 import type { Project } from '../project.js';
 import { portOf, readHttpServer, type HttpServer } from './http-server.js';
@@ -19,10 +19,6 @@ export interface KubernetesOptions {
   readonly packages: readonly string[];
 }
 
-/** Kubernetes appends eleven characters to the name of a StatefulSet for a label. */
-const NAME_LENGTH_MAX = 52;
-/** A Service must begin with a letter, `kubernetes` exists already, and YAML reads the other words as no text. */
-const UNFIT_NAME = /^(?:\d|(?:kubernetes|y|n|yes|no|on|off|true|false|null)$)/u;
 const VENDOR = 'vendor';
 
 export function addKubernetes(
@@ -53,7 +49,7 @@ export function addKubernetes(
   if (areWritten) checkProbes(report, files, server, project.main);
   if (areWritten && workload.setup === 'engine' && !project.isDefault)
     report.logger.info(
-      `This application is a cluster of its own, ${workload.variables['CLUSTER_NAME']}. If it already has data on the engine, or shares ` +
+      `This application is a cluster of its own, ${workload.cluster}. If it already has data on the engine, or shares ` +
         `schedules or the store with another application, change CLUSTER_NAME in ${folder}/base/deployment.yaml`,
     );
   if (workload.setup !== 'engine' && (size < 3 || size > 10))
@@ -86,24 +82,10 @@ function describeWorkload(
     size,
     port: portOf(server),
     healthPath: `${server.prefix}/health/cluster`,
-    variables: {
-      // The data on an engine belongs to the name of the cluster, which has been that of the package so far.
-      ...(name === manifest.name && { CLUSTER_NAME: name }),
-      // The applications of a monorepo share that package, and would share one leader and one store.
-      ...(!project.isDefault && { CLUSTER_NAME: `${nameObjects(manifest.name ?? '')}-${name}` }),
-      ...((strategy === 'postgres' || strategy === 'redis') && { CLUSTER_SCHEDULES: 'indexed' }),
-    },
+    cluster: nameCluster(manifest, project),
+    variables: strategy === 'postgres' || strategy === 'redis' ? { CLUSTER_SCHEDULES: 'indexed' } : {},
     isExample: false,
   };
-}
-
-function nameObjects(packageName: string): string {
-  const words = posix
-    .basename(packageName)
-    .toLowerCase()
-    .match(/[a-z\d]+/gu) ?? ['app'];
-  const name = words.join('-');
-  return (UNFIT_NAME.test(name) ? `app-${name}` : name).slice(0, NAME_LENGTH_MAX).replace(/-$/u, '');
 }
 
 /** Writes all or none, because a mix with other manifests would be neither the user's nor ours. */

@@ -54,6 +54,16 @@ describe.each(SETUPS)('nest add with %j', (options, kind, adapter, variables) =>
     ({ messages } = add(files, { ...options, size: 5, image: 'registry.example/shop:7' }));
   });
 
+  it.each(['shop', '@acme/shop', 'true', '1.0'])(
+    'keeps the name %s of the package for the cluster',
+    (name) => {
+      const renamed = withManifest(application({ '@nestjs/core': '^11.0.0' }), { name });
+      add(renamed, options);
+      expect(containerOf(renamed).env).toContainEqual({ name: 'CLUSTER_NAME', value: name });
+      expect(renamed.get('src/app.module.ts')).toContain('ClusterModule.forRoot()');
+    },
+  );
+
   it('writes the pods with their variables, probes and Service', () => {
     expect(workloadOf(files)).toMatchObject({ kind, metadata: { name: 'shop' }, spec: { replicas: 5 } });
     const container = containerOf(files);

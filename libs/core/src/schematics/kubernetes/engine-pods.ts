@@ -1,4 +1,5 @@
 /** The Deployment on an engine, with the objects beside it. */
+import { asYamlText } from '../names.js';
 import { onlyIf, renderOwnVariables, type Workload } from './workload.js';
 
 export function renderEngine(workload: Workload): string {
@@ -6,8 +7,17 @@ export function renderEngine(workload: Workload): string {
   return [renderDeployment(workload), beside, renderBudget(workload)].join('---\n');
 }
 
-function renderDeployment({ name, image, size, port, healthPath, variables, isExample }: Workload): string {
-  const lines = Object.entries(variables).map(
+function renderDeployment({
+  name,
+  cluster,
+  image,
+  size,
+  port,
+  healthPath,
+  variables,
+  isExample,
+}: Workload): string {
+  const lines = Object.entries({ CLUSTER_NAME: asYamlText(cluster), ...variables }).map(
     ([key, value]) => `            - { name: ${key}, value: ${value} }\n`,
   );
   return `\

@@ -29,6 +29,7 @@ nameReference:
 
 const DEMO = {
   name: 'demo',
+  cluster: '@nest-cluster/demo',
   image: 'nest-cluster-demo:latest',
   size: 3,
   port: 3000,
@@ -40,10 +41,11 @@ const DEMO = {
 const SHOP = {
   ...DEMO,
   name: 'shop',
+  cluster: 'shop',
   image: 'shop:1.0.0',
   size: 2,
   healthPath: '/health/cluster',
-  variables: { CLUSTER_NAME: 'shop', CLUSTER_SCHEDULES: 'indexed', CLUSTER_KEEP_RUNS_MS: '7d' },
+  variables: { CLUSTER_SCHEDULES: 'indexed', CLUSTER_KEEP_RUNS_MS: '7d' },
 };
 
 /** The paths are relative to the repository. */

@@ -1,4 +1,5 @@
 /** The StatefulSet and the Deployment of a mesh. */
+import { asYamlText } from '../names.js';
 import { onlyIf, renderOwnVariables, type Workload } from './workload.js';
 
 /** The lines in which the pods of the two meshes differ. */
@@ -181,7 +182,7 @@ const TMP_VOLUME = `\
 `;
 
 function renderPod(
-  { name, image, port, healthPath, isExample }: Workload,
+  { name, cluster, image, port, healthPath, isExample }: Workload,
   { discovery, hasDisk }: Differences,
 ): string {
   return `\
@@ -226,6 +227,8 @@ ${hasDisk ? DISK_GROUP : '        fsGroup: 1000\n'}\
 ${onlyIf(!isExample, NODE_ENV)}\
             - name: PORT
               value: '${port}'
+            - name: CLUSTER_NAME
+              value: ${asYamlText(cluster)}
 ${discovery}\
             - name: CLUSTER_PORT
               value: '45893'

@@ -8,6 +8,8 @@ export type Setup = 'statefulset' | 'deployment' | 'engine';
 export interface Workload {
   readonly setup: Setup;
   readonly name: string;
+  /** The value of `CLUSTER_NAME`. */
+  readonly cluster: string;
   readonly image: string;
   readonly size: number;
   readonly port: number;
