@@ -4,10 +4,11 @@
  */
 import { ClusterError } from '@nest-cluster/protocol';
 import { isTestCluster } from '../options/node-address.js';
-import { signOfProduction } from '../options/production.js';
+import { describeDeployment, signOfProduction } from '../options/production.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import type { LoadedStrategy } from '../options/strategy-facts.js';
 
+const DEVELOPMENT = 'If this container is for development, set NODE_ENV=development. ';
 const CHOICES = `Choose one setup:
 - Any number of replicas on your PostgreSQL, Redis, NATS or etcd:
     CLUSTER_NAME=<name> CLUSTER_ENGINE=postgres://user:password@host/database
@@ -18,24 +19,25 @@ const CHOICES = `Choose one setup:
 
 /** Throws `CLUSTER_OPTIONS_INVALID` if each replica could do `work`, which names a part of the application that needs one leader. */
 export function checkSetup(options: ResolvedOptions, loaded: LoadedStrategy, work: string): void {
-  const reason = explainSecondLeader(options, loaded);
-  if (reason)
-    throw new ClusterError(
-      'CLUSTER_OPTIONS_INVALID',
-      `${work} needs one leader, but each replica could lead and run every job, because ${reason}. ${CHOICES}`,
-    );
+  const reason = explainSecondLeader(options, loaded, describeDeployment(options.env));
+  if (reason === undefined) return;
+  const mayBeDevelopment = !signOfProduction(options.env) && !explainSecondLeader(options, loaded, undefined);
+  throw new ClusterError(
+    'CLUSTER_OPTIONS_INVALID',
+    `${work} needs one leader, but each replica could lead and run every job, because ${reason}. ${mayBeDevelopment ? DEVELOPMENT : ''}${CHOICES}`,
+  );
 }
 
 function explainSecondLeader(
   options: ResolvedOptions,
   { strategy, facts }: LoadedStrategy,
+  deployment: string | undefined,
 ): string | undefined {
-  const { env, admission, cluster, role, singleHost, size, leadershipProvider } = options;
-  if (role !== 'member' || singleHost || isTestCluster(cluster)) return undefined;
+  const { admission, cluster, role, isSingleHostKnown, size, leadershipProvider } = options;
+  if (role !== 'member' || isSingleHostKnown || isTestCluster(cluster)) return undefined;
   if (size !== undefined || facts.voters?.length || leadershipProvider !== undefined) return undefined;
-  const sign = signOfProduction(env);
   if (admission.type === 'user' || admission.type === 'host')
-    return sign && `this node runs in production (${sign}), and meets no other host without a secret`;
-  if (facts.listsAll || (admission.type === 'anybody' && sign === undefined)) return undefined;
+    return deployment && `this node runs in ${deployment}, and meets no other host without a secret`;
+  if (facts.listsAll || (admission.type === 'anybody' && deployment === undefined)) return undefined;
   return `CLUSTER_SIZE is not set, and discovery by ${strategy.name} may miss running nodes`;
 }

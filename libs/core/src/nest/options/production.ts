@@ -1,6 +1,7 @@
 /** Recognises a deployed application, whose replicas may run on hosts that this node cannot see. */
 import type { Environment } from '../../ports/cluster-strategy.js';
 import { isTestRunner } from './application-name.js';
+import { isMainOfContainer } from './container.js';
 
 /** Variables that platforms set in each of their containers. */
 const PLATFORM_VARIABLES = [
@@ -25,9 +26,6 @@ const PLATFORM_VARIABLES = [
   'VERCEL',
 ];
 
-/** Enough for an init process, a shell and npm, each with its threads. */
-const FIRST_PIDS = 100;
-
 /** The variable that shows a deployment, for messages. Undefined in development, and in tests that a platform runs. */
 export function signOfProduction(env: Environment): string | undefined {
   const mode = env['NODE_ENV']?.trim() ?? '';
@@ -35,10 +33,9 @@ export function signOfProduction(env: Environment): string | undefined {
   return isTestRunner(env) ? undefined : PLATFORM_VARIABLES.find((name) => env[name]);
 }
 
-/**
- * Images often lack `NODE_ENV`. Only the process for which a container was started has so low an id: one in the shell of a
- * development container comes later.
- */
-export function isMainOfContainer(env: Environment, pid = process.pid): boolean {
-  return pid < FIRST_PIDS && !env['NODE_ENV']?.trim() && !isTestRunner(env);
+/** Where this node runs, for messages, if it may have replicas on other hosts. */
+export function describeDeployment(env: Environment): string | undefined {
+  const sign = signOfProduction(env);
+  if (sign !== undefined) return `production (${sign})`;
+  return isMainOfContainer(env) ? 'a container without NODE_ENV' : undefined;
 }

@@ -1,8 +1,8 @@
 /** Warns in production if this node can meet no other host. Each replica would be a green cluster of its own, and run every job. */
 import { isLoopback, parseContactPoint } from '../../../ports/contact-point.js';
 import type { Cancel, Runtime } from '../../../ports/runtime.js';
+import { describeDeployment } from '../../options/production.js';
 import { DEFAULTS } from '../../options/defaults.js';
-import { isMainOfContainer, signOfProduction } from '../../options/production.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import type { ClusterWarnings } from '../../warnings/warnings.js';
 import type { RunningMesh } from '../mesh-node.js';
@@ -21,9 +21,8 @@ export function warnOfIsolation(
   warnings: ClusterWarnings,
   runtime: Runtime,
 ): Cancel | undefined {
-  const sign = signOfProduction(env);
-  if (isSingleHostKnown || (sign === undefined && !isMainOfContainer(env))) return undefined;
-  const place = sign === undefined ? 'a container without NODE_ENV' : `production (${sign})`;
+  const place = describeDeployment(env);
+  if (isSingleHostKnown || place === undefined) return undefined;
   const warn = (problem: string, remedy: string, holds?: () => boolean): undefined => {
     warnings.raise('CLUSTER_ISOLATED', `this node runs in ${place}, and ${problem}. ${adviceWith(remedy)}`, {
       holds,
