@@ -5,7 +5,7 @@ import { RedisConnection, type RedisAccess } from './connection.js';
 import { keyOf } from './keys.js';
 import { RedisRecords } from './records/redis-records.js';
 import { RedisLeaseServer } from './redis-lease.js';
-import { redisLookout } from './redis-lookout.js';
+import { MAY_LISTEN, redisLookout } from './redis-lookout.js';
 import { RedisRegistry } from './redis-registry.js';
 import { RedisSchedules } from './schedules/redis-schedules.js';
 import { resolveLease, type RedisLeaseOptions } from './settings.js';
@@ -18,9 +18,6 @@ const TEXT_MAX = 256 * 1_024;
 const PUBLISH = `for channel, text in string.gmatch(ARGV[2], '(%S+) ([^\\n]+)') do
   redis.call('PUBLISH', ARGV[1] .. channel, text)
 end`;
-
-/** `PUBSUB NUMSUB` would need another permission. */
-const COUNT_LISTENERS = `return redis.call('PUBLISH', ARGV[1], '')`;
 
 /**
  * Runs the whole cluster on Redis. Pass it as the option `engine` if a URL or a client is not enough. Missing options come from
@@ -73,6 +70,6 @@ function redisPubSub(connection: RedisAccess, prefix: string): PubSub {
       await connection.run(PUBLISH, [prefix], [prefix, lines], signal);
     },
     mayHaveListener: async (channel, signal) =>
-      Number(await connection.run(COUNT_LISTENERS, [prefix], [prefix + channel], signal)) > 0,
+      Number(await connection.run(MAY_LISTEN, [prefix], [prefix + channel], signal)) > 0,
   };
 }

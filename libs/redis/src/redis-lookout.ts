@@ -9,7 +9,7 @@ const LIST_WITH_TIMES = listScript(`string.format('%.0f ', expiry - now) .. entr
 const LISTENERS = `
 local mayListen = not string.find(infoOf('cluster'), 'cluster_enabled:0') or redis.call('PUBLISH', ARGV[1], '') > 0
 `;
-const MAY_LISTEN = `${INFO}${LISTENERS}return mayListen and 1 or 0`;
+export const MAY_LISTEN = `${INFO}${LISTENERS}return mayListen and 1 or 0`;
 /** A single server that has never evicted or flushed anything has lost nothing since its start. */
 const SOLITUDE_MS = `${PRIMARY}${REPLICAS}${LISTENERS}
 local calls = infoOf('commandstats')

@@ -4,7 +4,7 @@ import { createClient, createCluster, createSentinel } from 'redis';
 import { Cluster, Redis } from 'ioredis';
 import type { LeadershipProvider, LeaseRegister, LeaseServer } from '@nest-cluster/core';
 import { monotonicMs } from '@nest-cluster/core/internal';
-import { redisLease, redisStore, type RedisClient } from '@nest-cluster/redis';
+import { redisEngine, redisLease, redisStore, type RedisClient } from '@nest-cluster/redis';
 import { contactRegistry, leaseServer } from '@nest-cluster/redis/internal';
 import { freePort } from '../../support/free-port.js';
 import { until } from '../../support/until.js';
@@ -198,6 +198,9 @@ describeRedis('Redis with faults', () => {
       let entries = 0;
       await store.list(() => void entries++, signal());
       expect(entries).toBe(index + 1);
+      // A blocked node may listen on another shard, which this one does not count (C10).
+      const { pubSub } = own(await redisEngine({ client }).connect('shop'));
+      expect(await pubSub.mayHaveListener?.('blocked', signal())).toBe(true);
     }
   });
 });
