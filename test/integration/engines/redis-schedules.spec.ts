@@ -18,6 +18,10 @@ describeRedis('indexed schedules in Redis', () => {
 
   scheduleIndexConformance('Redis', () => ({ engine: engineOf() }));
 
+  it('that have failed for good are limited, because they take memory (Q6)', async () => {
+    expect(scope.own(await engineOf().connect('shop')).schedules?.givenUpMax).toBe(10_000);
+  });
+
   it('run, renew and are cancelled in a full server, which refuses new ones', async () => {
     const runs: string[] = [];
     class Handler {

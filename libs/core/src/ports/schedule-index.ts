@@ -181,6 +181,8 @@ export interface ScheduleIndex {
   readonly isDefault?: boolean;
   /** Optional. `write` takes up to 1,281 writes at once instead of 257, which sorts the backlog of a `concurrencyKey` faster. */
   readonly takesLargeBatches?: boolean;
+  /** Optional, for an index in memory. A handler keeps so many schedules in the state `givenUp`, and older ones are deleted. Default: all. */
+  readonly givenUpMax?: number;
   /** Executes each write in one atomic step, and none of them later than the last one. Their ids differ. It creates no id that has an entry. */
   write(writes: readonly ScheduleWrite[], signal: AbortSignal): Promise<SchedulesWritten>;
   /**

@@ -37,6 +37,7 @@ export class RedisSchedules implements ScheduleIndex {
   readonly runs: RedisRuns;
   readonly isDefault = true;
   readonly takesLargeBatches = true;
+  readonly givenUpMax = 10_000;
   private readonly keys: readonly string[];
   /** Each node reads the due schedules every second, and the names of all keys would be most of that request. */
   private readonly dueKeys: readonly string[];

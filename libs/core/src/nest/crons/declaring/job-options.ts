@@ -109,8 +109,8 @@ export interface ClusterScheduleOptions<Data = unknown> extends ClusterRunOption
   /** A node runs at most this many schedules of one `concurrencyKey` at the same time. Default: `concurrency`. */
   readonly concurrencyPerKey?: number;
   /**
-   * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays until 10,000 later
-   * ones have failed, or 8 MiB of them without the index.
+   * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays. Redis keeps only
+   * the latest 10,000, and without the index they are also limited to 8 MiB.
    */
   readonly keepFailedMs?: number | string;
 }

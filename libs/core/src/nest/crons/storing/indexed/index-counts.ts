@@ -15,8 +15,6 @@ const QUICK_MAX = 1_000;
 const QUICK_MS = { row: 0.1, max: 10_000 };
 /** The time between two full counts: at least `min`, and `row` for each schedule. `max` is the deadline of one. In milliseconds. */
 const FULL_MS = { min: 10_000, row: 0.1, max: 600_000 };
-/** A handler keeps so many schedules that have failed for good. */
-const GIVEN_UP_MAX = 10_000;
 /** A node that has not written its witness for this time has ended, in milliseconds. */
 const WITNESS_MS = 86_400_000;
 /** After a long outage, running nodes get this time to write their witnesses. They would take a deleted one for a loss. */
@@ -148,9 +146,10 @@ export class IndexCounts {
 }
 
 async function trim(requests: IndexRequests, { handler, givenUp }: ScheduleCounts): Promise<void> {
+  const { givenUpMax = Infinity } = requests.index;
   let deleted = 0;
   const size = requests.large.limitRows(handler, BATCH_MAX);
-  for (let left = givenUp - GIVEN_UP_MAX; left > 0; left -= size)
+  for (let left = givenUp - givenUpMax; left > 0; left -= size)
     deleted += await deleteFirst(requests, {
       handler,
       state: 'givenUp',
@@ -159,7 +158,7 @@ async function trim(requests: IndexRequests, { handler, givenUp }: ScheduleCount
     });
   if (deleted > 0)
     new TextLogger('ClusterCrons').warn(
-      `the ${deleted} oldest failed schedules of ${handler} were deleted, because a handler keeps at most ${GIVEN_UP_MAX}; set keepFailedMs to delete them earlier`,
+      `the ${deleted} oldest failed schedules of ${handler} were deleted, because a handler keeps at most ${givenUpMax} in ${requests.settings.engine}; set keepFailedMs to delete them earlier`,
     );
 }
 
