@@ -77,21 +77,6 @@ it.each([
   expect(stage.ticks).toHaveLength(result === 'failed' ? 2 : 6);
 });
 
-it.each([
-  ['other data', 'new', 1],
-  ['the same data', 'old', 0],
-])('a run that schedules itself with %s and then postpones is logged', async (_what, data, lines) => {
-  await stage.startWith(OnClusterSchedule('mail'));
-  stage.work = async ({ name }) => {
-    await ownCrons().schedule('mail', { name, delay: '1h', data });
-    throw new PostponeError('2s');
-  };
-  await stage.add(1, { delay: 0, data: 'old' });
-  await stage.cluster.advance(5_000);
-  expect(stage.ticks.map((tick) => tick.data)).toEqual(['old', 'old', 'old']);
-  expect(logged('repeated with the old data')).toHaveLength(lines);
-});
-
 it('a run that has lost only its lock can cancel its schedule and make the next one', async () => {
   await stage.startWith(OnClusterSchedule('mail'), WithLock('feed', { holdMaxMs: '3s' }));
   stage.work = async ({ name }) => {

@@ -57,10 +57,18 @@ function withFailureReport(record: CronRecord, dataHash: number, { run, endedAt 
 /** The run is `postponed` if a lock, a limit or its method has put it off, and otherwise `backingOff` until now. It gets its attempt back. */
 function postponeTick(record: CronRecord, run: StoredRun, end: RunEnd, plan?: JobPlan): CronRecord {
   // A schedule that has replaced this one must not wait for its delay.
-  return {
-    ...record,
-    run: postponeRun(run, isWithdrawn(record, run) ? { endedAt: end.endedAt } : end, plan),
-  };
+  const postponed = postponeRun(run, isWithdrawn(record, run) ? { endedAt: end.endedAt } : end, plan);
+  return end.refusal?.hasChangedData ? withNewData(record, postponed) : { ...record, run: postponed };
+}
+
+/** The postponed run goes on with the data that it has scheduled (Q8). A single tick that is due by then is the same work, and merges with it. */
+function withNewData(record: CronRecord, run: StoredRun): CronRecord {
+  const { renewedFrom, ...rest } = record;
+  const { definition } = record;
+  if (renewedFrom === undefined || definition === undefined) return { ...record, run };
+  if (definition.at !== null && definition.at <= (run.retryAt ?? 0))
+    return { ...rest, nextAt: null, run: { ...run, isReplaced: false } };
+  return { ...record, run, renewedFrom: { ...renewedFrom, data: definition.data } };
 }
 
 /** The run gets its attempt back, and has no delay. After a first attempt it is `unbegun`, unless it was `postponed` before. */

@@ -48,7 +48,7 @@ interface OwningJob {
   runGuarded(key: string, act: () => void): void;
 }
 
-type Trap = 'refusal' | 'data' | 'past';
+type Trap = 'refusal' | 'past';
 
 const ABORT_TEXTS = {
   cancelled: 'was cancelled',
@@ -255,13 +255,10 @@ export class CurrentRuns {
       };
     }
     if (isPast) this.warnOfPast(key);
-    if (run.hasChangedData && this.isFirstWarning('data'))
-      this.logger.warn(
-        `${this.method.label} has replaced the data of its schedule and then thrown PostponeError, so its tick is repeated with the old data. To go on with the new data, schedule it with a delay, and return`,
-      );
     const at = this.parts.clock.now();
     const ms = typeof error.until === 'number' ? error.until : error.until.getTime() - at;
-    return { result: 'postponed', wish: { at, delayMs: Math.max(ms, POSTPONED_MIN_MS), isOwn: true } };
+    const delayMs = Math.max(ms, POSTPONED_MIN_MS);
+    return { result: 'postponed', wish: { at, delayMs, isOwn: true, hasChangedData: run.hasChangedData } };
   }
 
   private warnOfPast(key: string): void {
