@@ -105,6 +105,10 @@ export function currentWork(owner: object): LeaderWork | undefined {
   return storage.getStore()?.works.get(owner);
 }
 
+export function listCurrentWorks(): Iterable<LeaderWork> {
+  return (storage.getStore()?.works ?? NO_WORKS).values();
+}
+
 /** Also true in a running handler of a term, which is fenced but is no piece of work. */
 export function isInsideWork(owner: object): boolean {
   const context = storage.getStore();
