@@ -10,6 +10,7 @@ import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js'
 import { isRecord } from '../../ports/unknown-value.js';
 import type { Cluster } from '../cluster.js';
 import { Decisions } from '../coordination/decisions.js';
+import { watchAbort } from '../coordination/run-waits.js';
 import { currentWork, endFence, runWork, type Fence } from '../leadership/current-work.js';
 import { LocalNode } from '../node/local-node.js';
 import { StoreAccess } from '../store/store-access.js';
@@ -275,8 +276,7 @@ export class ClusterLocks {
     if (admits === 'none') throw leaving();
     this.decisions.check(true);
     signal?.throwIfAborted();
-    const aborted = (): void => claim.cancel(signal?.reason);
-    signal?.addEventListener('abort', aborted);
+    const stopWatch = watchAbort(signal, (reason) => claim.cancel(reason));
     const slot = this.freeSlots.pop() ?? this.slots.length;
     this.slots[slot] = claim;
     try {
@@ -285,7 +285,7 @@ export class ClusterLocks {
       if (admits === 'free' && waitMs > 0) throw leaving();
       return token;
     } finally {
-      signal?.removeEventListener('abort', aborted);
+      stopWatch?.();
       this.waits.add(this.runtime.mono() - since);
       this.follow(claim, slot);
     }

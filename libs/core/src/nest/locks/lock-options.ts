@@ -27,7 +27,7 @@ export interface LockOptions {
   readonly holdMinMs?: number;
   /** Number of calls that may hold the key at once, on all nodes together. Default 1; up to 1,000. Only for a single key. */
   readonly permits?: number;
-  /** Aborting it ends the wait. Default: none. */
+  /** Aborting it ends the wait. Default: in a job or a handler of schedules, a wait that is under way ends when that run is aborted. */
   readonly signal?: AbortSignal;
 }
 

@@ -5,6 +5,7 @@ import { Samples } from '../../planes/index.js';
 import type { Durations } from '../../ports/durations.js';
 import type { Cancel } from '../../ports/runtime.js';
 import { Decisions } from '../coordination/decisions.js';
+import { watchAbort } from '../coordination/run-waits.js';
 import { LocalNode } from '../node/local-node.js';
 import { traced } from '../tracing/traced.js';
 import { RateCall } from './rate-call.js';
@@ -145,16 +146,15 @@ export class ClusterRateLimiter {
       );
     const id = ++this.lastId;
     const call = new RateCall(request, until);
-    const abort = (): void => call.fail(signal?.reason);
     this.calls.set(id, call);
-    signal?.addEventListener('abort', abort);
+    const stopWatch = watchAbort(signal, (reason) => call.fail(reason));
     try {
       this.findQueue(request).addCall(call);
       const retryAfterMs = await call.result;
       signal?.throwIfAborted();
       return retryAfterMs;
     } finally {
-      signal?.removeEventListener('abort', abort);
+      stopWatch?.();
       this.calls.delete(id);
     }
   }

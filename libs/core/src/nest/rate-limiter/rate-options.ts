@@ -22,7 +22,7 @@ export interface RateLimitOptions {
   readonly waitMs?: number;
   /** While the cluster cannot decide, this node counts alone, with this number in place of `limit`. Default: the call fails. */
   readonly localLimit?: number;
-  /** Aborting it ends the wait. Default: none. */
+  /** Aborting it ends the wait. Default: in a job or a handler of schedules, a wait that is under way ends when that run is aborted. */
   readonly signal?: AbortSignal;
 }
 

@@ -122,7 +122,7 @@ export class CurrentRuns {
     const gated = this.method.declaration?.marks.has(HAS_GATE)
       ? new GatedClaim(this.method, this.parts, this.job.waiting, effect, this.job.turns)
       : undefined;
-    const run = new JobRun(this.parts.runtime, gated);
+    const run = new JobRun(this.parts.runtime, gated, this.method.rules.guarantee !== 'atMostOnce');
     this.parts.quarantine?.loop.beginRun();
     const ended = inCleanContext(() => this.work(run, effect));
     this.all.set(key, { run, ended });

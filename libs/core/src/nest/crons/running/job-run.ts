@@ -3,6 +3,7 @@ import { getEventListeners } from 'node:events';
 import { ClusterError, type MethodCall, type RunResult, type Lapse } from '@nest-cluster/protocol';
 import { pause, TIMER_MAX_MS, type Runtime } from '../../../ports/runtime.js';
 import { isAbortOf } from '../../application-call.js';
+import { RunWaits } from '../../coordination/run-waits.js';
 import { LeasedWork } from '../../lease-signal.js';
 import { settlesWithin } from '../../with-timeout.js';
 import { inCleanContext } from '../../../ports/clean-context.js';
@@ -25,6 +26,7 @@ export interface RunOutcome {
 
 /** Time for a method to end after its timeout, or after it has closed its node, in milliseconds. Then the job goes on without it. */
 const GRACE_MS = 1_000;
+const HANDOVERS: readonly AbortReason[] = ['stopped', 'closedNode', 'lapse', 'countedLapse'];
 const LOSS_REASONS = { limit: 'lockLost', gone: 'lockLost', stopped: 'stopped' } as const;
 
 export class JobRun {
@@ -40,7 +42,7 @@ export class JobRun {
   lapse: Lapse | undefined;
   /** The method has returned, and not thrown. */
   hasReturned = false;
-  /** The method has scheduled its own name with other data, which a repetition of this tick does not get. */
+  /** The method has scheduled its own name with other data, which a repetition of this tick gets only after a postponement. */
   hasChangedData = false;
   /** The method has read the signal of its tick. */
   hasGivenSignal = false;
@@ -48,6 +50,7 @@ export class JobRun {
   hasLeaderSignal = false;
   /** An abort that may still wait. An error of the method ends that wait, because it may have the same cause. */
   pendingAbort: (() => void) | undefined;
+  readonly waits = new RunWaits();
   readonly claimedAt: number;
   traceId: string | null = null;
   /** What the method has received. */
@@ -77,6 +80,7 @@ export class JobRun {
   constructor(
     private readonly runtime: Runtime,
     private readonly gated?: GatedClaim,
+    private readonly isRepeatable = true,
   ) {
     this.claimedAt = runtime.mono();
   }
@@ -104,6 +108,7 @@ export class JobRun {
 
   abort(reason: AbortReason, error: unknown): void {
     if (reason === 'cancelled') this.isCancelled = true;
+    if (this.endsWaits(reason)) this.waits.endAll(error);
     if (this.aborted !== undefined) return;
     const aborted = (this.aborted = { result: ABORT_RESULTS[reason], error });
     this.reason = reason;
@@ -165,6 +170,7 @@ export class JobRun {
         const asksForDelay = error instanceof PostponeError && this.reason === 'stopped';
         return this.findPostponement() ?? (asksForDelay ? undefined : this.aborted) ?? this.judgeError(error);
       } finally {
+        this.waits.close();
         this.ownsSchedule &&= this.aborted !== undefined;
       }
     };
@@ -241,8 +247,15 @@ export class JobRun {
   private findEarlyStop(): RunOutcome | undefined {
     const { reason } = this;
     if (reason === 'cancelled' || reason === 'renewalRefused' || this.hasFinished) return undefined;
-    const mayHaveStopped = this.hasGivenSignal && (this.hasSeenAbort || reason === 'stopped');
+    const mayHaveStopped =
+      this.waits.hasEndedAny || (this.hasGivenSignal && (this.hasSeenAbort || reason === 'stopped'));
     return mayHaveStopped || this.hasLeaderSignal ? (this.aborted ?? this.lockLoss) : undefined;
+  }
+
+  /** A method that has cancelled its own schedule means to go on. Work that only leaves this node would be lost if no other repeats it. */
+  private endsWaits(reason: AbortReason): boolean {
+    if (reason === 'cancelled') return this.ownsSchedule;
+    return this.isRepeatable || !HANDOVERS.includes(reason);
   }
 
   private abortSignal(error: unknown): void {

@@ -56,7 +56,12 @@ export class MethodCaller {
     const perform = (token: number, abortIfLost: () => void): Promise<RunOutcome> =>
       run.perform(
         (work) => {
-          const calling: CallingRun = Object.assign(work, { key: effect.name, claim: effect.run, run });
+          const calling: CallingRun = Object.assign(work, {
+            key: effect.name,
+            claim: effect.run,
+            run,
+            waits: run.waits,
+          });
           return runWork(this, calling, () => this.callMethod(effect, calling));
         },
         token,
