@@ -11,7 +11,7 @@ import { ModulesContainer } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
 import { runtimeOf, type Cancel } from '../../ports/runtime.js';
 import { inCleanContext } from '../../ports/clean-context.js';
-import { notReady } from '../store/store-access.js';
+import { notReady, StoreAccess } from '../store/store-access.js';
 import { TextLogger } from '../text-logger.js';
 import { watchFailures } from './application-failures.js';
 import { ApplicationParts } from './application-parts.js';
@@ -48,7 +48,10 @@ export class ClusterRuntime implements OnApplicationShutdown {
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(OWN_LEADERSHIP) private readonly leadership: Leadership,
     @Inject(ModulesContainer) modules: ModulesContainer,
+    @Inject(StoreAccess) store: StoreAccess,
   ) {
+    node.gate.define('hooks', () => this.phase !== 'created');
+    store.joinFor = (wait) => this.joinFor(wait);
     node.register('held events', { closing: () => events.abandonHold() });
     watchFailures(modules, {
       failed: (phase) => this.leaveAfterFailure(phase),
@@ -68,6 +71,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
   noteInit(): void {
     if (this.phase === 'created') this.phase = 'init';
     this.events.holdNewListeners();
+    this.node.gate.review();
   }
 
   async bootstrap(): Promise<void> {
@@ -121,9 +125,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
         );
     };
     try {
-      if (isEarly) this.events.beginHold();
-      if (this.phase === 'init') this.events.holdNewListeners();
-      const { orRefusal } = await (this.joining ??= inCleanContext(() => this.join()));
+      const { orRefusal } = await this.joinEarly();
       await orRefusal(awaitStore());
       return await work(Math.max(0, Math.floor(deadline - runtime.mono())));
     } catch (error) {
@@ -153,6 +155,18 @@ export class ClusterRuntime implements OnApplicationShutdown {
     const leaving = node.drain().then(() => this.onApplicationShutdown());
     runtimeOf(this.options).passTimeFor?.(leaving);
     if (node.gate.canWait) await leaving;
+  }
+
+  private async joinFor(wait: Promise<unknown>): Promise<void> {
+    if (this.phase !== 'init' || this.node.shutdown.hasBegun) return;
+    const { orRefusal } = await this.joinEarly();
+    await orRefusal(wait.then(() => undefined));
+  }
+
+  private joinEarly(): Promise<OpenBackend> {
+    if (this.phase !== 'bootstrap') this.events.beginHold();
+    if (this.phase === 'init') this.events.holdNewListeners();
+    return (this.joining ??= inCleanContext(() => this.join()));
   }
 
   private async join(): Promise<OpenBackend> {

@@ -81,17 +81,14 @@ describe('N6: calls that wait for the store', () => {
     const warned = jest.spyOn(Logger.prototype, 'warn').mockReturnValue();
     jest.useFakeTimers({ doNotFake: ['setImmediate'] });
     try {
-      let store: ClusterStore | undefined;
-      const eager = { onModuleInit: () => store?.whenReady() };
-      const held = await application({}, [{ provide: 'eager', useValue: eager }]);
+      const held = await application();
       const early = await application();
       const waiting = waitFor(early.store);
       await early.app.init();
-      ({ store } = held);
-      const starting = held.app.init().then(() => 'started', codeOf);
+      const starting = held.store.whenReady().then(() => held.app.init(), codeOf);
       await turn();
       jest.advanceTimersByTime(10_000);
-      expect(warned.mock.calls).toEqual([[expect.stringContaining('Wait for it in onApplicationBootstrap')]]);
+      expect(warned.mock.calls).toEqual([[expect.stringContaining('Wait for it in onModuleInit')]]);
       await Promise.all([early.app.close(), held.app.close(), waiting]);
       expect(await starting).toBe('CLUSTER_STOPPED');
     } finally {
@@ -105,6 +102,17 @@ describe('N6: calls that wait for the store', () => {
     const waiting = waitFor(store);
     await app.close();
     expect(await waiting).toEqual(ALL_STOPPED);
+  });
+
+  it('give onModuleInit the cause if the node cannot join for them (N17)', async () => {
+    const hook = { onModuleInit: (): Promise<void> => store.whenReady() };
+    const { app, store } = await application(
+      {},
+      [{ provide: 'hook', useValue: hook }],
+      (plane) => (plane.failure = new Error('no port')),
+    );
+    await expect(app.init()).rejects.toThrow(/^no port$/);
+    await app.close();
   });
 
   it('reject when the start fails', async () => {

@@ -5,6 +5,7 @@
 import { hasFakeTimers, TIMER_MAX_MS, type Cancel, type Runtime } from '../../ports/runtime.js';
 
 /**
+ *   hooks     Nest has created all providers, and has begun to call `onModuleInit`
  *   joined    the node has entered its cluster, and may know no other node yet
  *   peers     it has met the running nodes
  *   store     it has the store, and its listeners have got the entries
@@ -12,7 +13,7 @@ import { hasFakeTimers, TIMER_MAX_MS, type Cancel, type Runtime } from '../../po
  *   leader    it knows a leader
  *   open      the bootstrap hooks of the application have ended
  */
-export type Milestone = 'joined' | 'peers' | 'store' | 'records' | 'leader' | 'open';
+export type Milestone = 'hooks' | 'joined' | 'peers' | 'store' | 'records' | 'leader' | 'open';
 
 export interface WaitLimits {
   /** Default: no limit. */

@@ -2,6 +2,7 @@
 import { ClusterError } from '@nest-cluster/protocol';
 import type { StoreProvider } from '../../ports/store-provider.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
+import { messageOf } from '../../ports/unknown-value.js';
 import { TextLogger } from '../text-logger.js';
 import { Inject, Injectable } from '@nestjs/common';
 import { Subject } from 'rxjs';
@@ -24,6 +25,8 @@ export class StoreAccess {
   isReplaying = false;
   /** A write from before the copy would look like an old entry, and no leader-only listener would get it (L11). */
   isFollowed = false;
+  /** Lets the node join if `wait` may hold up `onModuleInit` (N17). Rejects if that fails. */
+  joinFor: ((wait: Promise<unknown>) => Promise<void>) | undefined;
   private alarm: Cancel | undefined;
   /** Number of deferred calls, and the turn of the last one. */
   private deferred = 0;
@@ -76,9 +79,9 @@ export class StoreAccess {
   async whenReady(timeoutMs: number | undefined): Promise<void> {
     const { gate, shutdown, state } = this.node;
     if (gate.has('store')) return;
-    if (state === 'new' && !shutdown.hasBegun)
-      this.alarm ??= this.runtime.background(SUSPICIOUS_MS, warnOfHang);
-    if (await gate.until('store', { ms: timeoutMs })) return;
+    const wait = gate.until('store', { ms: timeoutMs });
+    if (state === 'new' && !shutdown.hasBegun) await Promise.race([wait, this.joinInHooks(wait)]);
+    if (await wait) return;
     throw shutdown.hasBegun
       ? new ClusterError('CLUSTER_STOPPED', 'the application was closed before this node had the store')
       : notReady(`after ${timeoutMs} ms`, this.provider?.copyFailure);
@@ -115,6 +118,22 @@ export class StoreAccess {
     if (this.mustDefer) await this.defer(async () => undefined);
   }
 
+  /** Before the hooks, Nest may still create the parts of the node. A hook may await a promise from that time. */
+  private async joinInHooks(wait: Promise<unknown>): Promise<void> {
+    const { gate } = this.node;
+    if (gate.has('hooks')) return this.joinFor?.(wait);
+    this.alarm ??= this.runtime.background(SUSPICIOUS_MS, warnOfHang);
+    await Promise.race([wait, gate.until('hooks')]);
+    this.alarm();
+    await this.joinFor?.(wait).catch((cause: unknown) => {
+      throw new ClusterError(
+        'CLUSTER_STOPPED',
+        `the start has failed before this node had the store: ${messageOf(cause)}`,
+        { cause },
+      );
+    });
+  }
+
   private outlastStep(): Promise<void> | undefined {
     return this.clock.checkForStep() ? new Promise((resolve) => this.clock.whenKnown(resolve)) : undefined;
   }
@@ -145,7 +164,7 @@ export function notReady(detail = 'yet', failure?: string): ClusterError {
 
 function warnOfHang(): void {
   new TextLogger('ClusterStore').warn(
-    'a call waits for the store, but the application has not started. The node joins its cluster after onModuleInit, so ' +
-      'the start hangs if onModuleInit awaits the store. Wait for it in onApplicationBootstrap or later.',
+    'a call waits for the store, but the application has not started. The start hangs if a factory or main.ts awaits the ' +
+      'store before app.init() or app.listen(). Wait for it in onModuleInit or later.',
   );
 }
