@@ -68,6 +68,12 @@ end
 local replicas = not replicationId and '?' or hasReplicas() and '1' or '0'
 `;
 
+/** Follows `INFO`. Sets `eviction` to the policy by which a full server may delete keys without an expiry, or to an empty text. */
+export const EVICTION = `
+local memory = infoOf('memory')
+local eviction = not string.find(memory, 'maxmemory:0%s') and string.match(memory, 'maxmemory_policy:(allkeys[%w-]+)') or ''
+`;
+
 /**
  * Lets a script write to the hash `KEYS[1]` although the memory is full, for small writes that a cluster cannot do without.
  * Redis only checks the first write of a script, and always allows a delete. No field has this name, which is not UTF-8.

@@ -23,6 +23,7 @@ const connect = (): Promise<MikroORM> =>
     clientUrl: setting('SHOP_DATABASE'),
     entities: [Orders, Audits, Ticks],
     allowGlobalContext: true,
+    schemaGenerator: { ignoreSchema: ['nest_cluster'] },
   });
 
 @Global()

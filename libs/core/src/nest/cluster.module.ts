@@ -13,6 +13,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { runtimeOf } from '../ports/runtime.js';
 import type { ClusterModuleOptions, ClusterOptions, StrategySource } from './options/cluster-options.js';
 import { ApplicationParts } from './lifecycle/application-parts.js';
+import { ConflictCheck } from './lifecycle/conflict-check.js';
 import { Milestones } from './lifecycle/milestones.js';
 import { ShortProcess } from './lifecycle/short-process.js';
 import { ClusterRuntime } from './lifecycle/cluster-runtime.js';
@@ -184,6 +185,7 @@ function clusterModule(
       ShortProcess,
       ClusterRuntime,
       HookOrder,
+      ConflictCheck,
       ...PARTS.flatMap(([own, part]) => [
         { provide: own, useClass: part },
         { provide: part, useExisting: own },

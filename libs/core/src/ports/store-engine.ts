@@ -134,6 +134,16 @@ export interface StoreEngine {
   /** Optional. Resolves with undefined if the system has no limit. Caches and rate limits give way before it is reached. */
   memory?(signal: AbortSignal): Promise<StoreEngineMemory | undefined>;
   /**
+   * Optional. Resolves with the cause and its remedy if the system may evict entries of the cluster when its memory is full.
+   * In production, a node that handles schedules then does not start.
+   */
+  explainEviction?(signal: AbortSignal): Promise<string | undefined>;
+  /**
+   * Optional. Gets the providers of the application at the start. Resolves with the cause and its remedy if one of them, such as an ORM,
+   * would delete the data of the cluster. The node then does not start.
+   */
+  explainConflict?(providers: readonly object[], signal: AbortSignal): Promise<string | undefined>;
+  /**
    * Only for an engine whose revisions follow its clock: returns that clock, in microseconds since 1970. No later write has a smaller
    * revision. Entries then expire by this clock, and fencing tokens do not run ahead of it.
    */

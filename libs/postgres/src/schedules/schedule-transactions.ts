@@ -4,10 +4,11 @@
  */
 import type { ScheduleTransaction } from '@nest-cluster/core';
 import { codeOf, messageOf, Preparation } from '@nest-cluster/core/engine';
+import { IDENTITY } from '../client/identity.js';
 import type { Table } from '../client/table.js';
 import { PostgresCall, type CallTarget } from './postgres-call.js';
 import { clientOf } from './transaction-client.js';
-import { IDENTITY, TransactionStatements, UNDONE } from './transaction-statements.js';
+import { TransactionStatements, UNDONE } from './transaction-statements.js';
 import { encodedText } from './values.js';
 
 export class ScheduleTransactions implements CallTarget {

@@ -10,10 +10,9 @@ import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engi
 import { list } from '../store/entry-table.js';
 import { insertRuns, MAY_INSERT_RUNS } from '../history/statements.js';
 import { literalOf } from './transaction-client.js';
+import { IDENTITY } from '../client/identity.js';
 import { MARK } from './transaction-mark.js';
 
-/** A copy of a server differs from the original only in its start time. */
-export const IDENTITY = `encode(textsend(current_database()) || timestamptz_send(pg_postmaster_start_time()), 'hex')`;
 /** The code of the errors with which our blocks undo their own inserts. */
 export const UNDONE = 'NC000';
 

@@ -31,6 +31,7 @@ import {
   IS_INTACT,
   LIST,
   READ_CLOCK,
+  READ_EVICTION,
   READ_MANY,
   PAGE_BYTES,
   scriptsOf,
@@ -166,6 +167,12 @@ export class RedisStoreEngine implements EngineSpace {
     const memory = await this.meter.measure(signal);
     this.bytesMax = memory?.bytesMax ?? Infinity;
     return memory;
+  }
+
+  async explainEviction(signal: AbortSignal): Promise<string | undefined> {
+    const policy = String(await this.run(READ_EVICTION, [], signal));
+    if (policy === '') return undefined;
+    return `Redis deletes them when its memory is full, because its policy is ${policy}. Set maxmemory-policy to noeviction, or to volatile-lru if a cache shares the server`;
   }
 
   async follow(

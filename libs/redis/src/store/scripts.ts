@@ -7,7 +7,7 @@
  */
 import type { EngineSpaceName } from '@nest-cluster/core';
 import { requireWrites } from '../permissions.js';
-import { CLOCK, DESPITE_FULL_MEMORY, PRIMARY, REPLICAS } from '../primary.js';
+import { CLOCK, DESPITE_FULL_MEMORY, EVICTION, INFO, PRIMARY, REPLICAS } from '../primary.js';
 
 /** Number of changes that are kept for nodes that were disconnected. */
 export const CHANGES_KEPT = { min: 10_000, max: 100_000 };
@@ -158,10 +158,9 @@ if not latest or #redis.call('XRANGE', KEYS[2], latest, latest) == 0 then
   ${MAY_CHANGE}${DESPITE_FULL_MEMORY}
   change('', function (revision) redis.call('HSET', KEYS[1], '', revision) end)
 end
-local memory = infoOf('memory')
-local eviction = not string.find(memory, 'maxmemory:0%s') and string.match(memory, 'maxmemory_policy:(allkeys[%w-]+)')
+${EVICTION}
 local appends = string.match(infoOf('persistence'), 'aof_enabled:(%d)')
-local page, size, cursor = { era .. replicas, latest, eviction or '', '', replicas, appends or '' }, 0, ARGV[1]
+local page, size, cursor = { era .. replicas, latest, eviction, '', replicas, appends or '' }, 0, ARGV[1]
 repeat
   local found = redis.call('HSCAN', KEYS[1], cursor, 'COUNT', 10)
   cursor = found[1]
@@ -218,3 +217,5 @@ export const READ_MANY = `${PRIMARY}
 local values = {}
 for index, key in ipairs(ARGV) do values[index] = redis.call('HGET', KEYS[1], key) or '' end
 return values`;
+
+export const READ_EVICTION = `${INFO}${EVICTION}return eviction`;

@@ -111,6 +111,7 @@ export class EngineBackend implements Backend {
         plane,
         data,
         store,
+        storeEngine: connection.space('store'),
         records: { engine: store, isShared: false },
         schedules: connection.schedules,
         isNewCluster: () => plane.isNewCluster,

@@ -83,7 +83,10 @@ export class ClusterRuntime implements OnApplicationShutdown {
     this.phase = 'bootstrap';
     this.events.endHold();
     try {
-      const { orRefusal } = await (this.joining ??= this.join());
+      const hasJoinedEarly = this.joining !== undefined;
+      const { orRefusal, running } = await (this.joining ??= this.join());
+      // The handlers were not known then.
+      if (hasJoinedEarly) await node.check(running);
       node.shutdown.check();
       await orRefusal(
         options.role === 'client'
@@ -174,6 +177,8 @@ export class ClusterRuntime implements OnApplicationShutdown {
     const { shutdown } = node;
     shutdown.check();
     const backend = await this.backend.open();
+    const checking = node.check(backend.running);
+    if (checking) await checking;
     shutdown.check();
     const entered = node.start(backend.running, backend.self);
     backend.join();

@@ -76,7 +76,9 @@ export class StoreLifecycle {
   async listen(
     facts: StrategyFacts,
     resolver: ConflictResolver | undefined,
-  ): Promise<Pick<RunningMesh, 'data' | 'store' | 'records'> & { readonly dataPort: number }> {
+  ): Promise<
+    Pick<RunningMesh, 'data' | 'store' | 'storeEngine' | 'records'> & { readonly dataPort: number }
+  > {
     const { options, bus, node, leadership } = this;
     const config = dataPlaneConfig(options, facts, resolver, {
       handlers: bus.handlers,
@@ -91,8 +93,8 @@ export class StoreLifecycle {
     const { storeEngine } = options;
     const data = this.createData({ ...config, disk, ...(storeEngine === undefined && { time: this.clock }) });
     this.data = data;
-    if (storeEngine !== undefined) {
-      const engine = await storeEngine.connectStore(options.cluster);
+    const engine = storeEngine && (await storeEngine.connectStore(options.cluster));
+    if (storeEngine && engine) {
       this.mirror = new MirrorStore(
         storeEngine.name,
         engine,
@@ -103,7 +105,13 @@ export class StoreLifecycle {
       );
     }
     const records = this.mirror && { engine: this.mirror, isShared: true };
-    return { data, store: this.mirror ?? data.store, records, dataPort: await data.listen() };
+    return {
+      data,
+      store: this.mirror ?? data.store,
+      storeEngine: engine,
+      records,
+      dataPort: await data.listen(),
+    };
   }
 
   /** Starts the store for this incarnation, and copies the data of the other nodes. */

@@ -78,6 +78,12 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
     for (const part of this.parts) part.review?.();
   }
 
+  /** Rejects if a part refuses the start. Undefined if none has to wait for an answer. */
+  check(running: Running): Promise<unknown> | undefined {
+    const checks = this.parts.flatMap((part) => part.check?.(running) ?? []);
+    return checks.length === 0 ? undefined : Promise.all(checks);
+  }
+
   /** Enters the cluster with the first incarnation. */
   start(running: Running, self: NodeInfo): Promise<void> {
     this.life = { type: 'bound', running };

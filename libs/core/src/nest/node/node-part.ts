@@ -5,7 +5,7 @@ import type { Membership, Messaging, PlaneMachine } from '../../planes/index.js'
 import type { ControlPlaneListener } from '../../ports/control-plane.js';
 import type { LeadershipListener, LeadershipProvider } from '../../ports/leadership-provider.js';
 import type { ScheduleIndex } from '../../ports/schedule-index.js';
-import type { StoreEngineEntry } from '../../ports/store-engine.js';
+import type { StoreEngine, StoreEngineEntry } from '../../ports/store-engine.js';
 import type { StoreProvider, StoreRevision } from '../../ports/store-provider.js';
 import type { ReadOptions } from '../options/resolve-options.js';
 import type { Refusals } from '../../planes/refusals.js';
@@ -42,6 +42,8 @@ export interface RunningNode {
   readonly plane: Membership;
   readonly data: Messaging;
   readonly store: StoreProvider;
+  /** Set if another system keeps the store. */
+  readonly storeEngine?: StoreEngine | undefined;
   /** Set if an engine keeps the records of jobs. `isShared`: the registers of a mesh may have records, too. */
   readonly records?: { readonly engine: ReservedStore; readonly isShared: boolean } | undefined;
   /** Set if the engine can keep schedules in an index. */
@@ -86,6 +88,8 @@ export interface NodePart<Running = RunningNode>
   extends Stages, Pick<ControlPlaneListener, 'event' | 'viewed' | 'rejected'> {
   /** Runs over the links of each incarnation. */
   readonly machine?: PlaneMachine;
+  /** Before the node joins, and again at the bootstrap hooks if it has joined early. A rejection stops the start. */
+  readonly check?: (running: Running) => Promise<void> | undefined;
   /** The ports are bound. */
   readonly bound?: (running: Running) => void;
   /** Before each further incarnation, while the node is outside of the cluster. Resolves with the id of its directory. */

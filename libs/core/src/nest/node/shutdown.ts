@@ -23,6 +23,10 @@ export class Shutdown {
     return this.controller.signal.aborted;
   }
 
+  get signal(): AbortSignal {
+    return this.controller.signal;
+  }
+
   begin(): void {
     this.controller.abort();
   }

@@ -15,8 +15,6 @@ import type { Leadership } from '../../leadership/leadership.js';
 import { declarationOf } from '../../methods.js';
 import { LocalNode } from '../../node/local-node.js';
 import { TextLogger } from '../../text-logger.js';
-import { isTestCluster } from '../../options/node-address.js';
-import { signOfProduction } from '../../options/production.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { settlesWithin } from '../../with-timeout.js';
@@ -31,6 +29,7 @@ import { idOf, methodKeyOf, pauseKeyOf } from '../storing/keys-and-encoding.js';
 import { PauseLog } from './pause-log.js';
 import { Quarantine } from './quarantine.js';
 import { BLOCK_MS } from './run-owners.js';
+import { StorageCheck } from './storage-check.js';
 
 const SOURCE_CHARS = 12;
 
@@ -44,6 +43,7 @@ export class CronJobs {
   private readonly byPause = new Map<string, CronJob>();
   private readonly quarantine: Quarantine;
   private readonly pauseLog: PauseLog;
+  private readonly storage: StorageCheck;
   private isStarted = false;
 
   constructor(
@@ -60,6 +60,7 @@ export class CronJobs {
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
+    this.storage = new StorageCheck(options, runtime);
     this.pauseLog = new PauseLog(runtime);
     this.quarantine = new Quarantine(runtime, () => this.wakeSchedulers());
     explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) => {
@@ -82,6 +83,7 @@ export class CronJobs {
       );
     });
     node.register('jobs', {
+      check: ({ storeEngine }) => this.storage.checkEngine(storeEngine, node.shutdown.signal),
       enter: () => (node.isOpen ? this.start() : events.afterHold(() => placement.completeOffers())),
       opened: () => {
         if (node.state === 'member') this.start();
@@ -126,7 +128,7 @@ export class CronJobs {
         'CLUSTER_HANDLER_INVALID',
         `${label} has both runOn: 'any' and @LeaderOnly(); remove one of them`,
       );
-    if (timing === undefined && !method.isDisabled) checkStorage(label, this.options);
+    if (timing === undefined && !method.isDisabled) this.storage.checkHandler(label);
     const { records, placement, cluster, clock, node, runtime, quarantine } = this;
     const job = new CronJob(
       { ...method, keepRunsMs: this.history.declareMethod(method) },
@@ -221,18 +223,4 @@ export class CronJobs {
         logger.warn(`the job ${job} waits, because its record cannot be written: ${messageOf(error)}`),
     };
   }
-}
-
-/** An accepted schedule must survive a restart (Q1). Clients, observers and the clusters of tests keep nothing. */
-function checkStorage(
-  label: string,
-  { env, cluster, role, engine, storeEngine, disk, schedulesInMemory }: ResolvedOptions,
-): void {
-  const sign = signOfProduction(env);
-  if (sign === undefined || role !== 'member' || isTestCluster(cluster)) return;
-  if (engine || storeEngine || disk || schedulesInMemory) return;
-  throw new ClusterError(
-    'CLUSTER_OPTIONS_INVALID',
-    `${label} handles schedules in production (${sign}), but a stop of all nodes would lose them. Set an engine (CLUSTER_ENGINE), give each node a disk (CLUSTER_STORE_DIRECTORY), or accept that loss with schedulesInMemory (CLUSTER_SCHEDULES_IN_MEMORY=true)`,
-  );
 }
