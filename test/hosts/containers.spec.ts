@@ -11,6 +11,8 @@ const WITH_LOOPBACK = ['sh', '-c', 'ip link set lo up && exec "$@"', '-'];
 const REFUSED = /^\d\d? CLUSTER_OPTIONS_INVALID: .*without NODE_ENV.*NODE_ENV=development.*CLUSTER_ENGINE=/s;
 /** The id is low, so it alone does not tell this process from a main one. */
 const STARTED = /^\d\d? started/;
+/** Uses up the first ids, as a migration does. */
+const PREPARE = 'for each in $(seq 120); do /bin/true; done';
 
 async function run(program: string, args: readonly string[], env = {}, input = ''): Promise<string> {
   const running = promisify(execFile)(program, args, {
@@ -33,6 +35,18 @@ describe.each([
     ['a child in a new session', ['sh', '-c', `setsid --wait ${START}; true`]],
   ])('%s is refused', async (_what, command) => {
     expect(await runInside(command)).toMatch(REFUSED);
+  });
+
+  it('a process that an entry script starts late is refused', async () => {
+    expect(await runInside(['sh', '-c', `${PREPARE}; ${START}; true`])).toMatch(
+      /^\d{3} CLUSTER_OPTIONS_INVALID: .*without NODE_ENV/,
+    );
+  });
+
+  it('a late process starts if it comes from a prompt, or from another program such as an editor', async () => {
+    const editor = [process.execPath, '-e', 'child_process.execSync(process.argv[1], { stdio: "inherit" })'];
+    expect(await runInside(['sh'], {}, `${PREPARE}\n${START}\n`)).toMatch(/^\d{3} started/);
+    expect(await runInside([...editor, `${PREPARE}; ${START}`])).toMatch(/^\d{3} started/);
   });
 
   it.each([{ NODE_ENV: 'development' }, { CLUSTER_SINGLE_HOST: 'true' }])(

@@ -6,6 +6,9 @@ import { isTestRunner } from './application-name.js';
 
 /** Enough for an init process, a shell and npm, each with its threads. */
 const FIRST_PIDS = 100;
+/** Programs that only start the command of a container. npm writes its command into its title. */
+const LAUNCHER =
+  /^(tini(-static)?|dumb-init|docker-init|podman-init|catatonit|npm|pnpm|yarn)(\.[cm]?js)?( |$)/;
 const SHELL = /^-?(a|ba|da|fi|k|z)?sh$/;
 
 /** `/proc` may be that of the host, so only `innerId` is an id in the container. */
@@ -21,9 +24,22 @@ interface ProcessFacts {
 
 export function isMainOfContainer(env: Environment): boolean {
   const { pid } = process;
-  if (pid >= FIRST_PIDS || env['NODE_ENV']?.trim() || isTestRunner(env)) return false;
+  if (env['NODE_ENV']?.trim() || isTestRunner(env)) return false;
   const own = readProcess('self');
-  return own?.innerId !== pid || !isStartedByHand(own);
+  if (own?.innerId !== pid) return pid < FIRST_PIDS;
+  return !isStartedByHand(own) && (pid < FIRST_PIDS || hasOnlyLaunchers(own));
+}
+
+/** An entry script uses up the first ids if it migrates or waits for a server. Above them, an editor or the init of a host would look the same. */
+function hasOnlyLaunchers(child: ProcessFacts): boolean {
+  if (child.innerId === 1) return true;
+  const parent = readProcess(child.parent);
+  return parent !== undefined && isLauncher(parent.command) && hasOnlyLaunchers(parent);
+}
+
+function isLauncher([program = '', script = '']: readonly string[]): boolean {
+  const name = program.startsWith('npm ') ? program : basename(program);
+  return SHELL.test(name) || LAUNCHER.test(name === 'node' ? basename(script) : name);
 }
 
 /** In a new development container, such a process has a low id too. It comes from a prompt, or has entered from outside as with `docker exec`. */
