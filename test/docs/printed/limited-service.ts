@@ -7,9 +7,8 @@ import { Smtp } from '../services.js';
 export class Mailer {
   constructor(private readonly smtp: Smtp) {}
 
-  @WithRateLimit('mail', (_to: string, signal: AbortSignal) => ({ limit: 1, intervalMs: '1s', signal }))
-  async send(to: string, signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted();
+  @WithRateLimit('mail', { limit: 1, intervalMs: '1s' })
+  async send(to: string): Promise<void> {
     await this.smtp.send(to);
   }
 }
@@ -19,8 +18,8 @@ export class Invitations {
   constructor(private readonly mailer: Mailer) {}
 
   @OnClusterSchedule('invite')
-  async invite({ name, signal }: ClusterTick): Promise<void> {
-    await this.mailer.send(name, signal);
+  async invite({ name }: ClusterTick): Promise<void> {
+    await this.mailer.send(name);
   }
 }
 // #endregion
