@@ -13,6 +13,9 @@ interface Setup {
   readonly options?: object;
   /** A pattern for `skipTables`. */
   readonly skips?: string;
+  readonly updatesInHook?: boolean;
+  /** Only the store is in PostgreSQL. */
+  readonly isMesh?: boolean;
 }
 
 describePostgres('an application with MikroORM', () => {
@@ -54,6 +57,16 @@ describePostgres('an application with MikroORM', () => {
       expect(refusal).toContain(`schemaGenerator: { ignoreSchema: [${names}] }`);
       expect(isDropped).toBe(true);
     });
+
+    it.each([false, true])(
+      'is refused before its onModuleInit updates the schema (mesh: %s)',
+      async (isMesh) => {
+        expect(await start({ updatesInHook: true, isMesh })).toEqual({
+          refusal: expect.stringMatching(/^CLUSTER_OPTIONS_INVALID.*ignoreSchema/),
+          isDropped: false,
+        });
+      },
+    );
 
     it.each<[string, Setup]>([
       ['ignores the schema', { options: { schemaGenerator: { ignoreSchema: ['nest_cluster'] } } }],

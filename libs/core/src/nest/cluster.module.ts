@@ -195,6 +195,7 @@ function clusterModule(
       JobStatus,
       RunSearch,
       ClusterRuntime,
+      ConflictCheck,
       HandlerExplorer,
       HookOrder,
       NestTimers,

@@ -6,7 +6,7 @@ import type { ContactRegistry } from './contact-registry.js';
 import type { EngineRecords } from './engine-records.js';
 import type { LeaseServer } from './lease-register.js';
 import type { ScheduleIndex } from './schedule-index.js';
-import type { StoreEngine, StoreEngineEntry, StoreEngineHead } from './store-engine.js';
+import type { StoreEngine, StoreEngineEntry, StoreEngineHead, StoreEngineSource } from './store-engine.js';
 
 /** A text for all nodes that listen to a channel. */
 export interface EnginePacket {
@@ -118,7 +118,7 @@ export interface EngineConnection {
 }
 
 /** An engine for the option `engine`. The result of functions such as `postgresEngine()`. */
-export interface ClusterEngine {
+export interface ClusterEngine extends Pick<StoreEngineSource, 'explainConflict'> {
   /** Short name for logs and status, such as `postgres`. */
   readonly name: string;
   /**

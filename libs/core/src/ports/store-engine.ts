@@ -139,11 +139,6 @@ export interface StoreEngine {
    */
   explainEviction?(signal: AbortSignal): Promise<string | undefined>;
   /**
-   * Optional. Gets the providers of the application at the start. Resolves with the cause and its remedy if one of them, such as an ORM,
-   * would delete the data of the cluster. The node then does not start.
-   */
-  explainConflict?(providers: readonly object[], signal: AbortSignal): Promise<string | undefined>;
-  /**
    * Only for an engine whose revisions follow its clock: returns that clock, in microseconds since 1970. No later write has a smaller
    * revision. Entries then expire by this clock, and fencing tokens do not run ahead of it.
    */
@@ -173,4 +168,13 @@ export interface StoreEngineSource {
    * should only reject invalid settings: if the system cannot be reached yet, calls are repeated.
    */
   connectStore(cluster: string): Promise<StoreEngine> | StoreEngine;
+  /**
+   * Optional. Gets the providers of the application before their `onModuleInit`. Resolves with the cause and its remedy if one of them,
+   * such as an ORM, would delete the data of the cluster. The node then does not start.
+   */
+  explainConflict?(
+    cluster: string,
+    providers: readonly object[],
+    signal: AbortSignal,
+  ): Promise<string | undefined>;
 }

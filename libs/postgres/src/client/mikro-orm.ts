@@ -1,6 +1,6 @@
 /** MikroORM compares all schemas of its database with its entities, and its schema update drops the tables that it does not know. */
 import { types } from 'node:util';
-import { isRecord } from '@nest-cluster/core/engine';
+import { isRecord, untilAborted } from '@nest-cluster/core/engine';
 import type { Database } from './database.js';
 import { IDENTITY } from './identity.js';
 import type { Schema } from './schema.js';
@@ -28,21 +28,40 @@ interface Entity {
   readonly schema?: string;
 }
 
+/** A schema that knows the tables of the cluster, with a connection of its own. */
+export interface OpenSchema {
+  readonly database: Pick<Database, 'query'>;
+  readonly schema: Pick<Schema, 'choose'>;
+  close(): Promise<void> | void;
+}
+
 const READ_IDENTITY = `select ${IDENTITY} as identity`;
 
-/** Resolves with the remedy if a MikroORM among the providers would drop the tables. Without one, it sends no statement. */
+/** Resolves with the remedy if a MikroORM among the providers would drop the tables. Without one, it opens no connection. */
 export async function explainDrop(
   providers: readonly object[],
-  database: Pick<Database, 'query'>,
-  schema: Pick<Schema, 'choose'>,
+  open: () => Promise<OpenSchema>,
+  signal: AbortSignal,
 ): Promise<string | undefined> {
   const configs = new Set(providers.map(configOf).filter(isOfPostgres));
   if (configs.size === 0) return undefined;
+  const opened = await open();
+  try {
+    return await untilAborted(askOrms([...configs], opened), signal);
+  } finally {
+    await opened.close();
+  }
+}
+
+async function askOrms(
+  configs: readonly OrmConfig[],
+  { database, schema }: OpenSchema,
+): Promise<string | undefined> {
   const { name, isShared } = await schema.choose();
   if (isShared) return undefined;
   const [[identity] = []] = await database.query(READ_IDENTITY);
   // An ORM whose own server is down must not hide another one.
-  const config = await findFirst([...configs], (each) => wouldDrop(each, name, identity));
+  const config = await findFirst(configs, (each) => wouldDrop(each, name, identity));
   if (config === undefined) return undefined;
   const names = [...(config.get('schemaGenerator').ignoreSchema ?? []), name].map((each) => `'${each}'`);
   return (

@@ -9,6 +9,7 @@ import type {
 import { ConcurrencyLimit, orAborted } from '@nest-cluster/core/engine';
 import { openDatabase, type Database } from '../client/database.js';
 import { ignoreRefusal, inTime } from '../client/errors.js';
+import { explainDrop, type OpenSchema } from '../client/mikro-orm.js';
 import { Schema } from '../client/schema.js';
 import { ServerFacts } from '../client/server-facts.js';
 import { contactsIn, contactTable } from '../discovery/contact-table.js';
@@ -30,13 +31,18 @@ const INTACT_MS = `select (case when pg_last_wal_replay_lsn() is null
  * at the start. Missing options come from `CLUSTER_POSTGRES_*`.
  */
 export function postgresEngine(options: WithDurations<PostgresEngineOptions> = {}): ClusterEngine {
-  return { name: 'postgres', connect: (cluster) => connectCluster(options, cluster) };
+  return {
+    name: 'postgres',
+    connect: (cluster) => connectCluster(options, cluster),
+    explainConflict: (cluster, providers, signal) =>
+      explainDrop(providers, () => connectCluster(options, cluster), signal),
+  };
 }
 
 async function connectCluster(
   options: WithDurations<PostgresEngineOptions>,
   cluster: string,
-): Promise<EngineConnection> {
+): Promise<EngineConnection & OpenSchema> {
   const settings = resolveEngine(options, process.env);
   const { access, listenUrl, leaseMs } = settings;
   const database = await openDatabase(access, 'own');
@@ -64,6 +70,8 @@ async function connectCluster(
   const intactMs = async (signal: AbortSignal): Promise<number> =>
     Number((await orAborted(shared.query(INTACT_MS).catch(ignoreRefusal), signal))?.[0]?.[0] ?? 0);
   return {
+    database: shared,
+    schema,
     lease: await leasesIn(urgent, { schema, leaseMs }, cluster, facts),
     sessions: markSessions(contactsIn(contacts, sessionsOf(cluster))),
     pubSub,

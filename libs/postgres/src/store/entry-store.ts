@@ -20,7 +20,6 @@ import {
 } from '@nest-cluster/core/engine';
 import { openDatabase, type Database } from '../client/database.js';
 import { isConnectionError, StandbyError } from '../client/errors.js';
-import { explainDrop } from '../client/mikro-orm.js';
 import { Schema } from '../client/schema.js';
 import { ServerFacts } from '../client/server-facts.js';
 import type { PostgresSettings } from '../settings.js';
@@ -78,7 +77,7 @@ export class EntryStore implements EngineSpace {
 
   constructor(
     private readonly database: Database,
-    private readonly schema: Schema,
+    schema: Schema,
     cluster: string,
     { space = 'store', deletedMs = DELETED_MS, facts = new ServerFacts(database) }: SpaceOptions,
   ) {
@@ -101,10 +100,6 @@ export class EntryStore implements EngineSpace {
   get limits(): readonly string[] {
     const { hasLaggingStandby, isFsyncOff } = this.facts;
     return [...(hasLaggingStandby ? [LIMITS.failOver] : []), ...(isFsyncOff ? [LIMITS.power] : [])];
-  }
-
-  explainConflict(providers: readonly object[]): Promise<string | undefined> {
-    return explainDrop(providers, this.database, this.schema);
   }
 
   /** In the order of revisions. An entry that is written in the meantime is listed again. */

@@ -6,6 +6,7 @@ import { Inject, Module, type OnApplicationBootstrap, type OnModuleInit } from '
 import { ModulesContainer } from '@nestjs/core';
 import { inCleanContext } from '../../ports/clean-context.js';
 import { ClusterRuntime } from './cluster-runtime.js';
+import { ConflictCheck } from './conflict-check.js';
 import { HookOrder } from './hook-order.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS } from '../tokens.js';
@@ -21,6 +22,7 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(ClusterRuntime) private readonly runtime: ClusterRuntime,
     @Inject(HookOrder) private readonly order: HookOrder,
+    @Inject(ConflictCheck) private readonly conflicts: ConflictCheck,
   ) {
     // Nest 12.8 sorts by `hooksPriority` first, which global modules get. Earlier versions sort only by `distance`.
     for (const module of modules.values())
@@ -28,7 +30,7 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
         Object.assign(module, { distance: Infinity, hooksPriority: Infinity });
   }
 
-  onModuleInit(): void {
+  onModuleInit(): Promise<void> | undefined {
     this.order.noteCall('ClusterStartModule', 'onModuleInit');
     this.runtime.noteInit();
     const instances = new Set(
@@ -38,6 +40,7 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
     );
     refuseSilentMethods(instances, this.options);
     this.timers.watch(instances);
+    return inCleanContext(() => this.conflicts.checkProviders());
   }
 
   onApplicationBootstrap(): Promise<void> {
