@@ -60,6 +60,8 @@ export interface LeadershipProvider {
   leadsUntil(token?: number): number;
   /** Token of the current term; 0 when there is none. */
   token(): number;
+  /** @internal Whether the current term has followed an earlier one of this node, with no other leader in between. */
+  followsItself?(): boolean;
   /** The leader, as far as this node knows; null when none is known. */
   leader(): LeaderView | null;
   /** Stops leading at once. The lease is released after `workEnded`. No-op on a node that does not lead. */

@@ -5,6 +5,7 @@ export * from './intervals.js';
 export * from './runner-health.js';
 export { createJob } from './job.js';
 export * from './key-turns.js';
+export * from './later-attempt.js';
 export * from './machine.js';
 export * from './pending-ticks.js';
 export * from './placement.js';

@@ -37,7 +37,11 @@ const RELEASE_TRIES = 3;
 
 /** One candidate for a lease. */
 export class LeaseMachine {
+  /** Since the term before its current one, this node has found no other holder in the record. */
+  followsItself = false;
   private readonly observed: ObservedLease;
+  /** The token of this node's last term, until the record shows that another node may have led since. */
+  private lastToken: number | undefined;
   private term: (LeaseGrant & { readonly renewed: Instant }) | undefined;
   private request: LeaseRequest | undefined;
   /** Token of an ended term whose work may still be running. */
@@ -167,7 +171,10 @@ export class LeaseMachine {
     this.report(
       type === 'acquire' ? this.list?.acquired(token) : this.list?.renewed(token, this.observed.lease),
     );
-    if (type === 'acquire') this.effects.push({ type: 'acquired', token });
+    if (type !== 'acquire') return;
+    this.followsItself = this.lastToken !== undefined;
+    this.lastToken = token;
+    this.effects.push({ type: 'acquired', token });
   }
 
   private report(kept: KeptList | undefined): void {
@@ -222,6 +229,7 @@ export class LeaseMachine {
     } else if (this.wantsRead() || now.mono >= this.readAt) {
       this.read(now);
     } else if (mayWrite && now.mono >= this.takeoverAt()) {
+      if (!lease || (lease.token !== this.lastToken && !observed.isOurs(lease))) this.lastToken = undefined;
       this.write('acquire', lease, this.self, observed.nextToken(now), now);
     }
   }

@@ -1,5 +1,6 @@
 /** Writes the changes that calls of the application make, in their order. It knows whether a call comes from a hook or a run. */
 import type { Runtime } from '../../ports/runtime.js';
+import { afterFences } from '../leadership/current-work.js';
 import { LoopBudget } from '../loop-budget.js';
 import { TextLogger } from '../text-logger.js';
 import { CallOrder, type Release } from './call-order.js';
@@ -73,9 +74,9 @@ export class CallWriter {
     transaction?: object,
   ): Promise<ReturnType<Change>> {
     const { records } = this;
-    if (!transaction) return records.change(key, change, creates);
+    if (!transaction) return afterFences(() => records.change(key, change, creates));
     return records.index.within(transaction, key, (step) =>
-      this.repeatAtStart(key, () => records.change(key, change, creates, step)),
+      this.repeatAtStart(key, () => afterFences(() => records.change(key, change, creates, step))),
     );
   }
 

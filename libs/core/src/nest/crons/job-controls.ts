@@ -10,6 +10,7 @@ import {
 import { checkKey } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
+import { afterFences, withFences } from '../leadership/current-work.js';
 import { noteUnknown } from '../options/call-options.js';
 import type { Release } from './call-order.js';
 import type { Call, CallWriter } from './call-writer.js';
@@ -70,7 +71,8 @@ export class JobControls {
       );
     if (schedule === undefined) this.refuseHandler(name);
     this.releaseSchedule(this.writer.callingRun(key));
-    const change: Change = (known) => known && this.cancelRecord(known, schedule === undefined);
+    const cancelRecord = withFences(this.cancelRecord.bind(this));
+    const change: Change = (known) => known && cancelRecord(known, schedule === undefined);
     const record = await this.writer
       .changeRecord(key, change, false, transaction)
       .catch(async (error: unknown) => {
@@ -85,8 +87,19 @@ export class JobControls {
   cancelAll(handler: string): Promise<number> {
     const { records, clock, runtime, writesMax } = this;
     this.releaseSchedule(this.writer.callingRun(handlerKeyOf(handler)));
-    const sweep = new HandlerSweep(handler, records, clock, runtime, writesMax, this.cancelRecord.bind(this));
-    return this.admitForHandler(handler, () => sweep.cancelAll(), sweep.release.bind(sweep));
+    const sweep = new HandlerSweep(
+      handler,
+      records,
+      clock,
+      runtime,
+      writesMax,
+      withFences(this.cancelRecord.bind(this)),
+    );
+    return this.admitForHandler(
+      handler,
+      () => afterFences(() => sweep.cancelAll()),
+      sweep.release.bind(sweep),
+    );
   }
 
   async changeExisting(
@@ -100,7 +113,7 @@ export class JobControls {
       throw new ClusterError('CLUSTER_NO_HANDLER', `no node has a @ClusterCron() method named ${name}`);
     const recordKey = schedule === undefined ? this.placement.findRecordKey(key) : key;
     let isRenamed = false;
-    await this.records.change(recordKey, (record) => {
+    await this.writer.changeRecord(recordKey, (record) => {
       isRenamed = record === undefined && recordKey !== key;
       if (isRenamed) return undefined;
       if (record !== undefined && !record.isCancelled) return change(record);
@@ -122,7 +135,7 @@ export class JobControls {
         'CLUSTER_NO_HANDLER',
         `no node has an @OnClusterSchedule() method for ${handler}`,
       );
-    await this.records.change(pauseKeyOf(handlerKeyOf(handler)), change);
+    await this.writer.changeRecord(pauseKeyOf(handlerKeyOf(handler)), change);
   }
 
   /** A name of a schedule that is undefined by mistake must not change the schedules of all users. */

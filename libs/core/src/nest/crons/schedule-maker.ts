@@ -4,6 +4,7 @@ import type { Runtime } from '../../ports/runtime.js';
 import { codeOf, messageOf } from '../../ports/unknown-value.js';
 import type { CallBudget } from '../coordination/call-budget.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
+import { afterFences, bindFences } from '../leadership/current-work.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
 import { describeSpan } from '../tracing/traced.js';
@@ -93,11 +94,16 @@ export class ScheduleMaker {
       countBatchRows: () => records.index[transaction ? 'countReplyRows' : 'countBatchRows'](handler),
       prepare: (schedule) => this.prepareChange(handler, schedule, keepsFirst, now),
       write: ({ key, change, creates }, step) =>
-        this.writer.repeatAtStart(key, () => records.change(key, change, creates, step), isFromHook),
+        this.writer.repeatAtStart(
+          key,
+          () => afterFences(() => records.change(key, change, creates, step)),
+          isFromHook,
+        ),
     };
     const storeIn = (step: TransactionStep): Promise<boolean[]> =>
       bulk.storeIn(
-        (keys, act) => this.writer.repeatAtStart(handlerKeyOf(handler), () => step(keys, act)),
+        (keys, act) =>
+          this.writer.repeatAtStart(handlerKeyOf(handler), () => afterFences(() => step(keys, act))),
         call,
       );
     try {
@@ -130,6 +136,7 @@ export class ScheduleMaker {
     };
     const key = scheduleKeyOf(handler, schedule.name);
     const calling = this.writer.callingRun(key);
+    const checkFences = bindFences();
     let isKept = false;
     const change = (record: CronRecord | undefined, isRunTooEarly = false): CronRecord | undefined => {
       isKept = false;
@@ -137,6 +144,8 @@ export class ScheduleMaker {
       if (record?.definition?.id === definition.id) return undefined;
       isKept = keepsFirst && isTaken(record, isRunTooEarly || calling?.run.ownsSchedule === true);
       if (isKept) return undefined;
+      // A successor may have made the schedule that this call would replace (X8).
+      if (record && isPending(record)) checkFences?.();
       const lastTickAt = (record?.run ?? record?.history?.[0])?.scheduledAt ?? -Infinity;
       const now = this.clock.now();
       const from = after !== undefined && lastTickAt <= after ? after : now;

@@ -2,24 +2,46 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { LeaderWork } from './leader-term.js';
 import { inCleanContext } from '../../ports/clean-context.js';
+import type { Runtime } from '../../ports/runtime.js';
+
+/** What a failed call has left behind stays fenced for so long, in milliseconds. */
+const LEFT_BEHIND_MS = 60_000;
 
 /** Keeps a running call from overwriting the writes of its successor (X8). */
 export interface Fence {
   /** Throws if a successor may have begun. Undefined once the call has finished, because what it leaves behind is not its work. */
   check: (() => void) | undefined;
+  /** Set if `check` may know too little. Returns a promise while it must ask first, which never rejects. */
+  confirm?: (() => Promise<void> | undefined) | undefined;
+  /** Whether a successor may still begin, although `check` passes. */
+  readonly isInDoubt?: () => boolean;
+  /** The work has learned from `isLeader()` that its node leads with this token. */
+  readonly noteLead?: (token: number) => void;
   /** The election whose term the call belongs to. */
   readonly owner?: object;
   isEnded?: boolean;
 }
 
-/** A call that fails after its loss was broken off. Its other branches, as under `Promise.all()`, still run, and stay fenced. */
-export function endFence(fence: Fence, hasFailed: boolean): void {
+/**
+ * A call that fails after its loss was broken off. Its other branches, as under `Promise.all()`, still run, and stay fenced. That has a
+ * limit, because a timer that the call has started looks like such a branch.
+ */
+export function endFence(fence: Fence, hasFailed: boolean, { mono }: Pick<Runtime, 'mono'>): void {
+  const { check, confirm } = fence;
   fence.isEnded = true;
+  if (hasFailed && (fence.isInDoubt?.() || isRefusing(fence))) {
+    const until = mono() + LEFT_BEHIND_MS;
+    fence.check = () => (mono() < until ? check?.() : undefined);
+    fence.confirm = () => (mono() < until ? confirm?.() : undefined);
+  } else fence.check = fence.confirm = undefined;
+}
+
+function isRefusing({ check }: Fence): boolean {
   try {
-    if (hasFailed) fence.check?.();
-    fence.check = undefined;
+    check?.();
+    return false;
   } catch {
-    // The call has its own error.
+    return true;
   }
 }
 
@@ -77,6 +99,35 @@ export function takeTick(): Tick['isNextDue'] {
 /** Throws if the current call must not write. */
 export function checkFences(): void {
   for (const { check } of storage.getStore()?.fences ?? NO_FENCES) check?.();
+}
+
+/** Returns a promise if a write of the current call must wait before `checkFences` can judge it. That promise never rejects. */
+export function confirmFences(): Promise<unknown> | undefined {
+  let waits: Promise<void>[] | undefined;
+  for (const { confirm } of storage.getStore()?.fences ?? NO_FENCES) {
+    const wait = confirm?.();
+    if (wait) (waits ??= []).push(wait);
+  }
+  return waits && Promise.all(waits);
+}
+
+/** Makes a write at once, or when `checkFences` can judge it. */
+export function afterFences<Result>(write: () => Promise<Result>): Promise<Result> {
+  return confirmFences()?.then(write) ?? write();
+}
+
+/** `act` begins with `checkFences` of the current call, in whichever context it is called. */
+export function withFences<Args extends unknown[], Result>(
+  act: (...args: Args) => Result,
+): (...args: Args) => Result {
+  const check = bindFences();
+  return check ? (...args) => (check(), act(...args)) : act;
+}
+
+/** The current work has learned that its node leads this election. */
+export function noteLead(owner: object, token: number): void {
+  for (const fence of storage.getStore()?.fences ?? NO_FENCES)
+    if (fence.owner === owner) fence.noteLead?.(token);
 }
 
 /** `checkFences` of the current call, for a write that may have to wait. Undefined if it has none. */

@@ -141,7 +141,7 @@ export function isTriggered(method: object): boolean {
 
 /** True while a leader-only method of this election would run. */
 export function mayWork(election: Leadership): boolean {
-  return election.isLeader() && !election.isSuspended;
+  return (election.isLeading ?? election.isLeader()) && !election.isSuspended;
 }
 
 /** On these transports an empty response would look like success. */

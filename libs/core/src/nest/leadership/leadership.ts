@@ -17,7 +17,7 @@ import type {
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { LoopBudget } from '../loop-budget.js';
-import { currentWork, endFence, noteSignalUse, runWork, takeTick, type Fence } from './current-work.js';
+import { currentWork, endFence, noteLead, noteSignalUse, runWork, takeTick, type Fence } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms, type WorkKind } from './leader-term.js';
@@ -75,6 +75,12 @@ export abstract class Leadership {
   private since: 'start' | 'election' | 'stepDown' = 'start';
   private incarnation: string | undefined;
   private waitingCalls = 0;
+  /** The tokens of the first and the last of this node's terms between which no other node has led. */
+  private reign: { readonly first: number; readonly last: number; isOver?: true } | undefined;
+  /** The cluster itself calls `isLeader()`, and not the work in whose context that happens. */
+  private isOwnQuestion = false;
+  /** @internal Whether no other node can ever lead. */
+  isAlone: () => boolean = () => false;
 
   constructor(protected readonly runtime: Runtime = NODE_RUNTIME) {
     this.turn = new LoopBudget(runtime);
@@ -95,7 +101,19 @@ export abstract class Leadership {
 
   /** True while this node holds the lease. False before the start, and with the option `holdWork`. */
   isLeader(): boolean {
-    return !this.holdsWork && this.hasLease;
+    const leads = !this.holdsWork && this.hasLease;
+    if (leads && !this.isOwnQuestion) noteLead(this, this.term?.token ?? 0);
+    return leads;
+  }
+
+  /** @internal The answer of `isLeader()`, which a test may have replaced. It lifts no fence of the current work (X8). */
+  get isLeading(): boolean {
+    this.isOwnQuestion = true;
+    try {
+      return this.isLeader();
+    } finally {
+      this.isOwnQuestion = false;
+    }
   }
 
   /** @internal Like `isLeader()`, but also true if this node leads only for the cluster itself. */
@@ -133,7 +151,7 @@ export abstract class Leadership {
   get token(): number {
     const work = currentWork(this);
     if (work !== undefined) return work.token;
-    return this.isLeader() ? (this.term?.token ?? 0) : 0;
+    return this.isLeading ? (this.term?.token ?? 0) : 0;
   }
 
   /**
@@ -145,7 +163,7 @@ export abstract class Leadership {
     noteSignalUse();
     if (work !== undefined) return work.signal;
     this.reports?.noteSignalTaken();
-    return this.isLeader() ? (this.term?.signal ?? NOT_LEADING) : NOT_LEADING;
+    return this.isLeading ? (this.term?.signal ?? NOT_LEADING) : NOT_LEADING;
   }
 
   /**
@@ -219,7 +237,7 @@ export abstract class Leadership {
   private get isUndecided(): boolean {
     if (!this.isStarted || !this.mayLead || this.holdsWork || this.isEndingWork || !this.takesCalls)
       return false;
-    return (!this.isLeader() || this.isSuspended) && (this.leader === null || this.isLastLeader);
+    return (!this.isLeading || this.isSuspended) && (this.leader === null || this.isLastLeader);
   }
 
   /** @internal While on, this node does not run for the lease. */
@@ -264,7 +282,7 @@ export abstract class Leadership {
   ): LeaderAttempt<Result> {
     const isCall = kind === 'call' || kind === 'event';
     const { provider, term } = this;
-    if (term === undefined || term.isClosed || !this.isLeader()) return { isDone: false };
+    if (term === undefined || term.isClosed || !this.isLeading) return { isDone: false };
     // Checked last: the held lease must belong to this token.
     if (provider?.token() !== term.token) return { isDone: false };
     const piece = term.begin(kind, currentWork(this));
@@ -272,7 +290,7 @@ export abstract class Leadership {
     const fence = kind === 'run' ? undefined : this.createFence(piece.token, takeTick());
     if (isCall) this.calls++;
     const finish = (hasFailed = false): void => {
-      if (fence) endFence(fence, hasFailed);
+      if (fence) endFence(fence, hasFailed, this.runtime);
       if (isCall) this.calls--;
       term.finish(piece);
     };
@@ -294,12 +312,18 @@ export abstract class Leadership {
     return { isDone: true, result };
   }
 
-  /** @internal Refuses writes once the lease with this token has ended, and for a tick only when the next one is due too (X8). */
+  /**
+   * @internal Refuses writes once the lease with this token has ended, and for a tick only when the next one is due too (X8). A later term
+   * of this node counts as well, if no other node has led in between, or if the work has learned of that term.
+   */
   createFence(token: number, isNextDue?: () => boolean): Fence {
+    let known = token;
     return {
       owner: this,
+      noteLead: (current) => void (known = current),
       check: () => {
-        if (this.holds(token) || isNextDue?.() === false) return;
+        if (this.holds(known) || isNextDue?.() === false) return;
+        if (this.reign && known >= this.reign.first && this.holds(this.reign.last)) return;
         throw new ClusterError(
           'CLUSTER_NOT_LEADER',
           'nothing was written, because this work has outlived the term of its node, and another leader may have begun it',
@@ -366,6 +390,7 @@ export abstract class Leadership {
     this.mayLead = self.candidate;
     this.incarnation = self.incarnation;
     this.since = 'start';
+    this.reign = undefined;
     this.provider = provider;
     const listener: LeadershipListener = {
       listed,
@@ -462,6 +487,7 @@ export abstract class Leadership {
       },
     );
     this.term = term;
+    this.extendReign(provider, token);
     this.unsettled.add(term);
     this.gate.review();
     if (this.isEndingWork) {
@@ -492,6 +518,14 @@ export abstract class Leadership {
     this.reports.reportStart();
   }
 
+  /** A node that was cut off has not seen the other leaders, so it needs a proof that there were none. Tokens are whole numbers. */
+  private extendReign(provider: LeadershipProvider, token: number): void {
+    const { reign } = this;
+    const goesOn =
+      reign && !reign.isOver && (token === reign.last + 1 || provider.followsItself?.() || this.isAlone());
+    this.reign = { first: goesOn ? reign.first : token, last: token };
+  }
+
   private lost(token: number, reason: LossReason): void {
     const { term, reports } = this;
     if (term === undefined || term.token !== token) return;
@@ -505,6 +539,8 @@ export abstract class Leadership {
     const previous = this.knownLeader;
     if (previous?.incarnation === leader?.incarnation && previous?.token === leader?.token) return;
     this.knownLeader = leader;
+    if (this.reign && leader && leader.token > this.reign.last && leader.incarnation !== this.incarnation)
+      this.reign.isOver = true;
     this.gate.review();
     if (leader !== null) this.since = 'election';
     this.reportLeader(leader, previous);

@@ -38,7 +38,7 @@ export class LeaseDriver {
   leader: LeaderView | null = null;
   private readonly logger = new TextLogger('ClusterLeadership');
   private readonly timing: LeaseTiming;
-  private readonly machine: LeaseMachine;
+  readonly machine: LeaseMachine;
   private readonly closing = new AbortController();
   private readonly stepper: Stepper<LeaseInput, LeaseEffect>;
   /** Conflicts since the last write or change of the leader. */

@@ -88,6 +88,10 @@ export class RegisterLease implements LeadershipProvider {
     this.driver.start();
   }
 
+  followsItself(): boolean {
+    return this.driver?.machine.followsItself === true;
+  }
+
   leadsUntil(token?: number): number {
     const { until = 0, wallUntil = 0, token: granted = 0 } = this.driver?.grant ?? {};
     if (until === 0 || isExiting() || (token !== undefined && token !== granted)) return 0;

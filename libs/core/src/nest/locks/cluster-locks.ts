@@ -166,7 +166,7 @@ export class ClusterLocks {
         return value;
       } finally {
         claim.work = undefined;
-        endFence(fence, hasFailed);
+        endFence(fence, hasFailed, this.runtime);
         await lock.release();
       }
     });

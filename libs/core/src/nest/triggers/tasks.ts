@@ -105,9 +105,9 @@ export class Tasks {
     const name = electionOf(event);
     const election = name === undefined ? this.own : this.own.findElection(name);
     const fence = election?.createFence(event.token) ?? this.own.createFence(NO_TOKEN);
-    const finish = (): void => endFence(fence, false);
+    const finish = (): void => endFence(fence, false, this.runtime);
     const fail = (error: unknown): never => {
-      endFence(fence, true);
+      endFence(fence, true, this.runtime);
       throw error;
     };
     try {

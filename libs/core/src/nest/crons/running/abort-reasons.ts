@@ -25,3 +25,6 @@ export const ABORT_RESULTS = {
 } as const satisfies Record<string, Exclude<RunResult, 'done'>>;
 
 export type AbortReason = keyof typeof ABORT_RESULTS;
+
+/** After these, the next attempt does not wait until the method has ended. */
+export const UNAWAITED: readonly AbortReason[] = ['takenOver', 'done', 'timeout', 'lapse', 'countedLapse'];

@@ -153,7 +153,7 @@ export class CronJob {
       backlogSince: () => this.share.findBacklogSince(),
       deferMs: isHandler(method) ? (key) => this.share.measureDeferral(key) : undefined,
       isUp: (owner, run) =>
-        this.owners.mayWork(owner, run, leadership.isLeader() && !method.runsOnAny ? 0 : TAKEOVER_MS),
+        this.owners.mayWork(owner, run, leadership.isLeading && !method.runsOnAny ? 0 : TAKEOVER_MS),
       delayMs: health && ((record) => this.measureDelay(health, record)),
     });
     this.driver = new SchedulerDriver(this.machine, parts, {
@@ -414,7 +414,7 @@ export class CronJob {
       key: this.recordKey,
       self: this.self.owner,
       runOn: this.runOn,
-      holdsLease: this.parts.leadership.isLeader(),
+      holdsLease: this.parts.leadership.isLeading,
       isInHook: this.runsForHook,
     });
   }

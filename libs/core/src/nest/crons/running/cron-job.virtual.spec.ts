@@ -40,6 +40,7 @@ class Node {
     private readonly world: World,
     plan: JobSettings,
   ) {
+    const isLeading = (): boolean => this.isUp && this.isLeader;
     const parts = {
       records: {
         peek: () => decoded(world.random(5) === 0 ? world.previous : world.register),
@@ -59,7 +60,9 @@ class Node {
       },
       leadership: {
         holds: () => false,
-        isLeader: () => this.isUp && this.isLeader,
+        get isLeading() {
+          return isLeading();
+        },
         attempt: <Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> =>
           this.isLeader
             ? { isDone: true, result: work(AbortSignal.any([this.term.signal]), 1) }

@@ -96,6 +96,7 @@ export class CurrentRuns {
   noteAwake(mono: number): void {
     const ms = mono - this.awakeAt;
     this.awakeAt = mono;
+    this.job.caller.fences.noteAwake(mono);
     if (ms > BLOCKED_MS && this.all.size > 0) this.listener.blocked(idOf(this.method.key), ms);
   }
 

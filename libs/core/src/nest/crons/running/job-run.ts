@@ -13,7 +13,7 @@ import type { ClusterTick } from '../declaring/tick-and-events.js';
 import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { GatedClaim } from './gated-claim.js';
 import { postponesRun, type Refusal } from './refusals.js';
-import { ABORT_RESULTS, type AbortReason } from './abort-reasons.js';
+import { ABORT_RESULTS, UNAWAITED, type AbortReason } from './abort-reasons.js';
 
 export interface RunOutcome {
   readonly result: RunResult;
@@ -37,6 +37,8 @@ export class JobRun {
   ownsSchedule = true;
   /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
   stopWatch: (() => void) | undefined;
+  /** Called when the method itself has ended, which may be long after a timeout. */
+  methodEnded: ((hasFailed: boolean) => void) | undefined;
   isCancelled = false;
   /** Set if a late lease, session or lock has aborted the run. */
   lapse: Lapse | undefined;
@@ -62,6 +64,7 @@ export class JobRun {
   private lockLoss: (RunOutcome & { readonly isLate: boolean }) | undefined;
   private lockReviews: (() => void)[] | undefined;
   private hasSeenAbort = false;
+  private wasOvertaken = false;
   /** The method has ended without an early stop, and only its decorators still wait. */
   private hasFinished = false;
   private reason: AbortReason | undefined;
@@ -94,6 +97,11 @@ export class JobRun {
     return this.aborted !== undefined;
   }
 
+  /** The cluster may repeat the tick without waiting for this method. */
+  get mayBeRepeated(): boolean {
+    return this.wasOvertaken || this.pendingAbort !== undefined;
+  }
+
   /** Returns the duration and the trace of the call, or undefined if the method was not called. */
   measureCall(): MethodCall | undefined {
     const { calledAt, traceId, isCancelled } = this;
@@ -109,6 +117,7 @@ export class JobRun {
   abort(reason: AbortReason, error: unknown): void {
     if (reason === 'cancelled') this.isCancelled = true;
     if (this.endsWaits(reason)) this.waits.endAll(error);
+    this.wasOvertaken ||= UNAWAITED.includes(reason);
     if (this.aborted !== undefined) return;
     const aborted = (this.aborted = { result: ABORT_RESULTS[reason], error });
     this.reason = reason;
@@ -172,6 +181,7 @@ export class JobRun {
       } finally {
         this.waits.close();
         this.ownsSchedule &&= this.aborted !== undefined;
+        this.methodEnded?.(!this.hasReturned);
       }
     };
     this.calledAt = this.runtime.mono();

@@ -9,13 +9,14 @@ import {
 } from '@nest-cluster/protocol';
 import { Samples } from '../../../planes/index.js';
 import { endOf } from '../../application-call.js';
-import { currentWork, runTick, runWork, watchSignalUse } from '../../leadership/current-work.js';
+import { currentWork, endFence, runTick, runWork, watchSignalUse } from '../../leadership/current-work.js';
 import type { LeaderWork } from '../../leadership/leader-term.js';
 import { watchGates } from '../../method-gate.js';
 import { describeSpan, isTracing, traced } from '../../tracing/traced.js';
 import type { JobMethod, JobParts } from './job-parts.js';
 import type { JobRun, RunOutcome } from './job-run.js';
 import { watchLease } from './lease-watch.js';
+import { RunFences } from './run-fence.js';
 import type { RunOwners } from './run-owners.js';
 import { createTick } from './run-tick.js';
 
@@ -38,13 +39,19 @@ export class MethodCaller {
   standInRuns = 0;
   /** Time between an instant and the start of its run. */
   readonly delays = new Samples();
+  readonly fences: RunFences;
 
   constructor(
     private readonly method: JobMethod,
-    private readonly parts: Pick<JobParts, 'leadership' | 'runtime' | 'clock' | 'quarantine' | 'graceMs'>,
+    private readonly parts: Pick<
+      JobParts,
+      'leadership' | 'records' | 'runtime' | 'clock' | 'quarantine' | 'graceMs'
+    >,
     private readonly owners: RunOwners,
     private readonly findPlacement: () => Placement,
-  ) {}
+  ) {
+    this.fences = new RunFences(parts, owners);
+  }
 
   /** The run of this method from which the current call comes, if there is one. */
   get callingRun(): CallingRun | undefined {
@@ -53,6 +60,10 @@ export class MethodCaller {
 
   performRun(run: JobRun, effect: RunEffect): RunOutcome | Promise<RunOutcome> {
     const { leadership, runtime } = this.parts;
+    // A tick that never begins twice has no later attempt.
+    const fence =
+      this.method.rules.guarantee === 'atMostOnce' ? undefined : this.fences.createFence(run, effect);
+    if (fence) run.methodEnded = (hasFailed) => endFence(fence, hasFailed, runtime);
     const perform = (token: number, abortIfLost: () => void): Promise<RunOutcome> =>
       run.perform(
         (work) => {
@@ -62,7 +73,7 @@ export class MethodCaller {
             run,
             waits: run.waits,
           });
-          return runWork(this, calling, () => this.callMethod(effect, calling));
+          return runWork(this, calling, () => this.callMethod(effect, calling), fence);
         },
         token,
         this.method.timeoutMs,
