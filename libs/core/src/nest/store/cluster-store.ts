@@ -23,7 +23,7 @@ import type {
 } from '../../ports/store-provider.js';
 import type { StoreValue } from '../../planes/index.js';
 import type { CallKind } from '../coordination/call-budget.js';
-import { checkFences } from '../leadership/current-work.js';
+import { checkFences, confirmFences } from '../leadership/current-work.js';
 import { traced } from '../tracing/traced.js';
 import type {
   StoreExportOptions,
@@ -122,6 +122,8 @@ export class ClusterStore extends ReadableStore {
     // Not `async`, because that has a measurable cost for frequent writes.
     try {
       noteUnknown('store.set()', options, SET_OPTIONS);
+      const confirmed = confirmFences();
+      if (confirmed) return confirmed.then(() => this.write(key, value, options));
       checkFences();
       const { keepTtl, ack = 'quorum', lifetime, if: expected } = (options ?? {}) as AnySetOptions;
       if (keepTtl !== undefined && flagOption('keepTtl', keepTtl, false)) {
@@ -183,6 +185,8 @@ export class ClusterStore extends ReadableStore {
     return this.turn.run(async () => {
       noteUnknown('store.delete()', options, ['ack', 'if']);
       const { ack = 'quorum' } = options;
+      const confirmed = confirmFences();
+      if (confirmed) await confirmed;
       const provider = this.access.running();
       // Only this node can own such an entry, so its delete undoes nothing that a successor has written.
       if (!this.keySpace.isEphemeral(key)) checkFences();
@@ -234,6 +238,8 @@ export class ClusterStore extends ReadableStore {
   ): Promise<Value> {
     return this.turn.run(async () => {
       noteUnknown('store.update()', options, ['ttl', 'ttlMs', 'keepTtl']);
+      const confirmed = confirmFences();
+      if (confirmed) await confirmed;
       checkFences();
       const ttlMs = readTtl(options);
       const expiry = { ttlMs, keepsTtl: flagOption('keepTtl', options.keepTtl, ttlMs === 0) };
@@ -273,6 +279,8 @@ export class ClusterStore extends ReadableStore {
   clear(options: StoreWriteOptions = {}): Promise<void> {
     return this.turn.run(async () => {
       noteUnknown('store.clear()', options, ['ack']);
+      const confirmed = confirmFences();
+      if (confirmed) await confirmed;
       checkFences();
       await this.inOrder(() =>
         this.writes.current.clear(this.access.running(), checked(options.ack ?? 'quorum')),
