@@ -1,5 +1,7 @@
 /** The decorator for a listener of Nest's `EventEmitter2` that needs the events of all nodes. */
+import { runFrom } from '../call-origin.js';
 import { handles } from '../events/handler.decorators.js';
+import { classNameOf, copyIdentity, declareMethod } from '../methods.js';
 
 /**
  * A method with `@OnEvent()` also hears the events that other nodes emit, each at most once. It gets copies of their arguments. An
@@ -19,7 +21,18 @@ import { handles } from '../events/handler.decorators.js';
  * }
  * ```
  */
-export const OnEveryNode = (): MethodDecorator => handles({ type: 'everyNode' });
+export const OnEveryNode = (): MethodDecorator => (target, key, descriptor) => {
+  handles({ type: 'everyNode' })(target, key, descriptor);
+  const method = descriptor.value as (...args: unknown[]) => unknown;
+  // On the emitting node, only the method itself knows that all nodes get this call (L14).
+  const marked = function (this: object | undefined, ...args: unknown[]): unknown {
+    const name = `${classNameOf(this ?? target)}.${String(key)}()`;
+    return runFrom({ kind: 'listener', name, type: 'everyNode' }, () => method.apply(this, args));
+  };
+  copyIdentity(method, marked);
+  declareMethod(target, key, marked);
+  Object.assign(descriptor, { value: marked });
+};
 
 declare module '../events/handler.decorators.js' {
   interface HandlerKinds {

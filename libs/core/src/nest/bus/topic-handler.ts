@@ -15,6 +15,7 @@ import { tracedHandler } from './traced-message.js';
 import { TextLogger } from '../text-logger.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 import { endOf, isAbortOf } from '../application-call.js';
+import { runFrom } from '../call-origin.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 
 const logger = new TextLogger('ClusterBus');
@@ -35,7 +36,11 @@ export function topicHandler(
         tracedHandler(received.topic, received.traceparent, () =>
           received.request?.route.by === 'leader'
             ? asLeader(received, leadership, handle)
-            : answer(received, new ClusterMessage(received), handle),
+            : received.request
+              ? answer(received, new ClusterMessage(received), handle)
+              : runFrom({ kind: 'message', name: label, describe: () => received.describe() }, () =>
+                  answer(received, new ClusterMessage(received), handle),
+                ),
         ),
       ),
     failed: (received, error) => {

@@ -7,6 +7,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
+import { runFrom } from '../call-origin.js';
 import { Delivery } from '../events/delivery.js';
 import { PatternIndex } from '../pattern-index.js';
 import { StoreMissedEvent, type StoreDeletedEvent, type StoreWrittenEvent } from './store-event.js';
@@ -114,7 +115,9 @@ export class StoreSubscriptions {
 
   private deliveryTo(pattern: string, listener: StoreListener): Delivery<StoreEvent> {
     const label = `listener ${listener.name || '(anonymous)'} for ${pattern}`;
-    const delivery = new Delivery<StoreEvent>(listener, {
+    const call = (event: StoreEvent): unknown =>
+      runFrom({ kind: 'listener', name: label, type: event.type }, () => listener(event));
+    const delivery = new Delivery<StoreEvent>(call, {
       failed: (error) => {
         this.logger.reportFailure(`${label} failed`, error);
         this.events.emitFailure(error, 'listener', label, pattern);

@@ -1,5 +1,5 @@
 /** A message or request for a handler. Body and signal are created on first access. */
-import type { NodeInfo } from '@nest-cluster/protocol';
+import { hashText, type NodeInfo } from '@nest-cluster/protocol';
 import { StoreValue, type RequestRoute } from '../../wire/index.js';
 import { StreamWriter, type Stream, type StreamCaller } from './stream-writer.js';
 
@@ -48,6 +48,11 @@ export class Received {
     this.controller ??= new AbortController();
     if (this.reason !== undefined) this.controller.abort(this.reason);
     return this.controller.signal;
+  }
+
+  /** A text that is the same on all nodes that receive this message. */
+  describe(): string {
+    return `${this.from.incarnation} ${this.topic} ${hashText(this.text)}`;
   }
 
   /** Answers a request with a stream. It may be endless, so the next message does not wait for it. */
