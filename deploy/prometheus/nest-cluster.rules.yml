@@ -301,7 +301,7 @@ groups:
           max by (job, namespace, code) (
             cluster_warning{code=~"CLUSTER_FOUNDING_WAITS|CLUSTER_NAME_TAKEN|CLUSTER_OTHER_VERSION|CLUSTER_PEER_UNREACHABLE"}
             or cluster_warning{code=~"CLUSTER_WORK_HELD|CLUSTER_IMPORT_UNFINISHED|CLUSTER_LIMIT_REACHED"}
-            or cluster_warning{code=~"CLUSTER_STORE_LAGS|CLUSTER_CLOCKS_DIFFER|CLUSTER_JOB_NAME_SHARED"}
+            or cluster_warning{code=~"CLUSTER_STORE_LAGS|CLUSTER_CLOCKS_DIFFER|CLUSTER_JOB_NAME_SHARED|CLUSTER_JOB_TIMES_DIFFER"}
             or (cluster_warning{code="CLUSTER_JOB_BLOCKED"} unless on (job, namespace) cluster_cron_blocked > 0)
             or (cluster_warning{code="CLUSTER_JOB_DELAYED"} unless on (job, namespace) cluster_cron_waiting_seconds > 300)
           ) > 0

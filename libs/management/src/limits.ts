@@ -23,6 +23,7 @@ export const JOB_STATES = [
   'failed',
   'blocked',
   'paused',
+  'stopped',
   'disabled',
 ] as const;
 export const RUN_PERIODS = ['hour', 'day', 'week', 'month'] as const;

@@ -2,8 +2,16 @@ import type { Provider } from '@nestjs/common';
 import { ScheduleModule } from '@nestjs/schedule';
 import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, type ClusterTestingOptions, type TestNode } from '@nest-cluster/testing';
+import { followRealTime, followVirtualTime } from '../../support/global-timers.js';
 
 export const BACKENDS = ['mesh', 'engine'] as const;
+
+/** With this provider, the timers of Nest follow the time of the cluster. */
+export const VIRTUAL_TIMERS: Provider = {
+  provide: 'timers',
+  inject: [RUNTIME],
+  useFactory: (runtime: Runtime) => followVirtualTime(runtime),
+};
 
 /** The cluster of the current test, with the warnings and errors of its log. */
 export const stage = {
@@ -56,4 +64,7 @@ export const stage = {
   },
 };
 
-afterEach(() => stage.cluster?.close());
+afterEach(async () => {
+  await stage.cluster?.close();
+  followRealTime();
+});

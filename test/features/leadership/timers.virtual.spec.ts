@@ -222,16 +222,14 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
     expect(runs).toEqual([7, 33]);
   });
 
-  /** Nest's timer is on the real clock, so these are its steps at a tick. It has missed its next time by `missedMs`, if that is given. */
-  const fireTimer = async (job: ReturnType<typeof findCron>, missedMs?: number): Promise<string> => {
+  /** Nest's timer is on the real clock, so this makes it miss its next time by `missedMs`. Within its threshold, it then fires at once. */
+  const fireTimer = (job: ReturnType<typeof findCron>, missedMs = 10): string => {
     const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined);
     void job.stop();
-    job.lastExecution = new Date();
-    if (missedMs) jest.spyOn(job.cronTime, 'getTimeout').mockReturnValueOnce(-missedMs);
+    jest.spyOn(job.cronTime, 'getTimeout').mockReturnValueOnce(-missedMs);
     job.start();
     const warnings = warn.mock.calls.join();
     warn.mockRestore();
-    await job.fireOnTick();
     return warnings;
   };
 
@@ -245,7 +243,7 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
       async (role, missedMs, warning) => {
         const leader = await start({ waitForCompletion }, 3);
         const job = findCron(role === 'leader' ? leader : stage.followers[0]!);
-        expect(await fireTimer(job, missedMs)).toContain(warning);
+        expect(fireTimer(job, missedMs)).toContain(warning);
         await advanceTo(5);
         expect(runs).toEqual([0]);
         await job.fireOnTick();
@@ -259,7 +257,7 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
       await advanceTo(1);
       work = () => stage.sleep(2_000);
       void job.fireOnTick();
-      await fireTimer(job);
+      fireTimer(job);
       await advanceTo(5);
       void job.fireOnTick();
       await advanceTo(9);
@@ -305,7 +303,7 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
     const job = findCron(node);
     node.get(SchedulerRegistry).deleteCronJob('job');
     node.get(SchedulerRegistry).addCronJob('job', job);
-    await fireTimer(job);
+    fireTimer(job);
     await advanceTo(5);
     expect(runs).toEqual([0]);
   });
@@ -313,9 +311,9 @@ describe('L15: as under Nest, a leader-only @Cron()', () => {
   it('runs for fireOnTick() after a wrapper of the application has dropped ticks', async () => {
     const job = findCron(await start());
     const pause = jest.spyOn(job, 'fireOnTick').mockResolvedValue();
-    for (let tick = 0; tick < 3; tick++) await fireTimer(job);
+    for (let tick = 0; tick < 3; tick++) fireTimer(job);
     pause.mockRestore();
-    await fireTimer(job);
+    fireTimer(job);
     await advanceTo(5);
     await job.fireOnTick();
     expect(runs).toEqual([0, 5]);
@@ -496,34 +494,24 @@ describe.each([
   ['@Interval()', () => Interval(50_000)],
   ['@ClusterCron()', () => ClusterCron('0 0 29 2 *')],
 ])('L14: a direct call of a method with %s', (_name, decorator) => {
-  it('asks the leader for one run, also between two leaders, and rejects only with arguments', async () => {
+  it('is one run on the leader, also between two leaders, and rejects only with arguments', async () => {
     const Job = defineJob(decorator(), LeaderOnly());
     const cluster = await stage.start([Job]);
-    await Promise.all([...stage.followers, ...stage.followers].map((node) => node.get(Job).run()));
-    await cluster.advance(2_000);
-    expect(runs).toHaveLength(1);
+    await cluster.finish(
+      Promise.all([...cluster.nodes, ...stage.followers].map((node) => node.get(Job).run())),
+    );
+    expect(runs).toHaveLength(5);
     await expect(stage.followers[0]!.get(Job).run('now')).rejects.toMatchObject({
       code: 'CLUSTER_NOT_LEADER',
     });
     for (const node of cluster.nodes) node.leadership.standBack(true);
-    await cluster.nodes[0]!.get(Job).run();
+    const call = cluster.nodes[0]!.get(Job).run();
     await cluster.advance(10_000);
+    expect(runs).toHaveLength(5);
     for (const node of cluster.nodes) node.leadership.standBack(false);
+    await cluster.finish(call);
     await cluster.advance(10_000);
-    expect(runs).toHaveLength(2);
-  });
-
-  it('shares the run of a simultaneous call on the leader, but not that of an earlier one', async () => {
-    const Job = defineJob(decorator(), LeaderOnly());
-    const cluster = await stage.start([Job]);
-    await Promise.all(cluster.nodes.map((node) => node.get(Job).run()));
-    await cluster.advance(2_000);
-    expect(runs).toHaveLength(1);
-    await cluster.leader!.get(Job).run();
-    await cluster.advance(100);
-    await stage.followers[0]!.get(Job).run();
-    await cluster.advance(2_000);
-    expect(runs).toHaveLength(3);
+    expect(runs).toHaveLength(6);
   });
 
   it("does nothing with otherwise: 'skip'", async () => {

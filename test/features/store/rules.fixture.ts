@@ -1,5 +1,6 @@
 /** Each scenario of a rule also runs against its mutants, and must then fail. */
-import { ClusterLocks } from '@nest-cluster/core';
+import { Cron, ScheduleModule } from '@nestjs/schedule';
+import { ClusterLocks, LeaderOnly } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { listPrototypes } from '../../support/prototypes.js';
 
@@ -45,11 +46,18 @@ export function outcomeOf(call: Promise<unknown>): Promise<unknown> {
   );
 }
 
+/** With a timer, the node also has the classes of jobs. */
+class LeapDay {
+  @Cron('0 0 29 2 *')
+  @LeaderOnly()
+  run(): void {}
+}
+
 async function findPrototypes(): Promise<ReadonlyMap<string, object>> {
   const cluster = await ClusterTestingModule.start({
     time: 'virtual',
     nodes: ['a'],
-    module: (node) => ({ imports: [node] }),
+    module: (node) => ({ imports: [node, ScheduleModule.forRoot()], providers: [LeapDay] }),
   });
   const node = cluster.node('a');
   const found = await cluster.finish(node.get(ClusterLocks).run('any', () => listPrototypes(node)));

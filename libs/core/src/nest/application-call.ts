@@ -66,6 +66,13 @@ class WatchedPromise<Value> extends Promise<Value> {
   }
 }
 
+/** Settles like `work`. An error that no caller takes goes to `unheard`, and does not end the process. */
+export function watchUnheard<Value>(work: Promise<Value>, unheard: Unheard): Promise<Value> {
+  const promise = new WatchedPromise<Value>((resolve, reject) => void work.then(resolve, reject));
+  promise.catchUnheard(unheard);
+  return promise;
+}
+
 /** Holds the Observable under a new lock or lease. */
 type Again = (source: Observable<unknown>) => Promise<Observable<unknown>>;
 
@@ -94,11 +101,9 @@ export function callHeld<Result>(
     const result = work();
     if (!isPromiseLike(result)) return returned(result) as Result;
     // Some query builders run their query at each call of `then`, so only this promise may call it.
-    const promise = new WatchedPromise((resolve, reject) => {
-      Promise.resolve(result).then(returned, threw).then(resolve, reject);
-    });
+    const ended = Promise.resolve(result).then(returned, threw);
     // Work that nothing awaits is aborted with its lease, and that must not end the process.
-    promise.catchUnheard((error) => {
+    const promise = watchUnheard(ended, (error) => {
       if (isAbortOf(owner.signal, error)) return;
       new TextLogger('Cluster').reportFailure('leader work that nothing awaits failed', error);
       unheard?.(error);

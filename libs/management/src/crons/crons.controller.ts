@@ -42,8 +42,9 @@ export interface CronResponse {
   readonly requestedAt?: number;
   /** The last run that has ended; null before the first one. */
   readonly last: CronStatus['last'];
-  /** `failed` means that its last run has failed. `blocked` means that it is due, and no node runs it. */
-  readonly state: 'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'disabled';
+  /** `failed` means that its last run has failed. `blocked` means that it is due, and no node runs it. `stopped` means that its timer is stopped on the leader. */
+  readonly state:
+    'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'stopped' | 'disabled';
   /** The last runs, latest first. The read-only token gets no `stack`. */
   readonly history: CronStatus['history'];
   /** Number of runs in a row that have failed. */

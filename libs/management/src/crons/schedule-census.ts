@@ -19,7 +19,16 @@ export interface ScheduleCountsResponse {
 
 /** The count of more schedules than this is used again, for one millisecond per schedule that it has read. */
 const FRESH_MAX = 1_000;
-const NONE = { scheduled: 0, running: 0, retrying: 0, failed: 0, blocked: 0, paused: 0, disabled: 0 };
+const NONE = {
+  scheduled: 0,
+  running: 0,
+  retrying: 0,
+  failed: 0,
+  blocked: 0,
+  paused: 0,
+  stopped: 0,
+  disabled: 0,
+};
 
 export class ScheduleCensus {
   /** By handler; undefined stands for all. */

@@ -93,7 +93,7 @@ function decideClaimedRun(
   run: StoredRun & { readonly owner: string },
   isUp: (owner: string, run: StoredRun) => boolean,
 ): JobDecision {
-  const until = (step.plan.isTimer && step.record.nextAt) || Infinity;
+  const until = (step.plan.isTimer && !step.plan.waitsForRun && step.record.nextAt) || Infinity;
   return until > step.now && isUp(run.owner, run) ? wait(until) : decideOpenRun(step, run);
 }
 

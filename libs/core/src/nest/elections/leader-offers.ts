@@ -37,8 +37,6 @@ export class LeaderOffers {
   /** The keys of this node's methods, by election. */
   private readonly methods = new Map<string | undefined, Set<string>>();
   private readonly byNode = new Map<string, Offerer>();
-  /** The monotonic time at which the last node of 0.8.0 went. */
-  private formerLeftAt = -Infinity;
   private readonly space: EphemeralSpace;
 
   constructor(
@@ -55,8 +53,7 @@ export class LeaderOffers {
         this.changes.next();
       },
       deleted: ({ node: { incarnation }, key }) => {
-        const { keys, isFormer } = this.byNode.get(incarnation) ?? {};
-        if (isFormer) this.formerLeftAt = runtime.mono();
+        const keys = this.byNode.get(incarnation)?.keys;
         if (keys?.delete(key) === true && keys.size === 0) this.byNode.delete(incarnation);
       },
     });
@@ -70,13 +67,6 @@ export class LeaderOffers {
 
   listOfferers(): Iterable<Offerer> {
     return this.byNode.values();
-  }
-
-  /** For how many milliseconds no node of 0.8.0 has been up. Infinite if this node has never seen one. */
-  measureSinceFormer(): number {
-    return [...this.byNode.values()].some(({ isFormer }) => isFormer)
-      ? 0
-      : this.runtime.mono() - this.formerLeftAt;
   }
 
   /** Whether the other node lacks this method, but has one of the same class or the same name that this node lacks. */

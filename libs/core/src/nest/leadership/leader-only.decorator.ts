@@ -29,7 +29,7 @@ import { notLeader } from './not-leader.js';
 import { TextLogger } from '../text-logger.js';
 import { handles } from '../events/handler.decorators.js';
 import { flagOption, invalidOption } from '../options/call-options.js';
-import { classNameOf, copyIdentity, declareMethod, metadataOf } from '../methods.js';
+import { classNameOf, copyIdentity, declareMethod, metadataOf, prototypeOf } from '../methods.js';
 import { InstanceMap } from '../instance-map.js';
 import { currentWork, noteSignalUse } from './current-work.js';
 import type { WithDurations } from '../../ports/duration-options.js';
@@ -109,6 +109,11 @@ export function bindLeadership(instance: object, leadership: ClusterLeadership):
   bindings.set(instance, leadership);
 }
 
+/** Also true if a subclass has overridden all such methods. */
+export function hasLeaderOnly(instance: object): boolean {
+  return LEADERSHIP in prototypeOf(instance);
+}
+
 function forwardOf(
   method: Method,
   { forward, timeoutMs, errors = [] }: WithDurations<LeaderOnlyOptions>,
@@ -158,24 +163,29 @@ function guard(
       : (): unknown => method.apply(this, args);
     // A handover does not wait for server-sent events, which have no end.
     const hasClient = forward !== undefined || (origin !== 'code' && !metadataOf(guarded, '__sse__'));
-    const attempt = attemptUnder(leadership, hasClient, () => traced(`leader work ${what}`, {}, call));
-    if (attempt.isDone) {
-      if (given.length === 0) findRunRequests(this)?.noteRun(this, guarded);
-      return attempt.result;
-    }
+    const isPlain = origin === 'code' && given.every((each) => each === undefined);
+    const requests = findRunRequests(this);
+    const attempt = attemptUnder(leadership, hasClient, () => {
+      if (leadership && requests?.admitCall(this, guarded, isPlain, leadership) === false)
+        return isAsync ? Promise.resolve() : undefined;
+      return traced(`leader work ${what}`, {}, call);
+    });
+    if (attempt.isDone) return attempt.result;
     if (forwarder) return forwarder.sendToLeader(args);
     // The lease has ended since the trigger asked for it. A skipped method must not look like a finished one.
     noteSignalUse();
     if (leadership && hasSubscription(guarded, 'cron')) currentWork(leadership)?.signal.throwIfAborted();
     const refusal = notLeader(origin, leadership, `${what}()`);
-    const otherwise = otherwiseOf(guarded) ?? passOn(this, guarded, given, origin);
-    if (otherwise === 'throw' || refusesAnyway(origin)) {
+    // Under a fake, Nest's timers and the events call the method themselves.
+    const otherwise = otherwiseOf(guarded) ?? (requests ? undefined : defaultOf(guarded));
+    const asked = otherwise === undefined && isPlain && requests?.askForRun(this, guarded, isAsync);
+    if (asked) return isAsync ? asked : undefined;
+    if (otherwise !== 'skip' || refusesAnyway(origin)) {
       // Callers of an asynchronous method expect its errors in the promise.
       if (!isAsync) throw refusal;
       const refused = Promise.reject(refusal);
       return leadership instanceof Leadership ? leadership.turn.spend(refused) : refused;
     }
-    if (otherwise === 'asked') return isAsync ? Promise.resolve() : undefined;
     if (leadership === undefined && !hasWarned) {
       hasWarned = true;
       new TextLogger('ClusterLeadership').warn(`${refusal.message}. It is skipped`);
@@ -192,19 +202,6 @@ function findRunRequests(instance: object): TimerCalls | undefined {
 
 function defaultOf(method: object): 'skip' | 'throw' {
   return isTriggered(method) || isLocalListener(method) ? 'skip' : 'throw';
-}
-
-/** What becomes of a call without `otherwise` on a follower. Under a fake, Nest's timers and the events call the method themselves. */
-function passOn(
-  instance: object,
-  method: object,
-  args: unknown[],
-  origin: string,
-): 'asked' | 'skip' | 'throw' {
-  const requests = findRunRequests(instance);
-  if (requests === undefined) return defaultOf(method);
-  const isPlain = origin === 'code' && args.every((each) => each === undefined);
-  return isPlain && requests.askForRun(instance, method) ? 'asked' : 'throw';
 }
 
 /** A test may replace the leadership by a mock without terms. It only needs `isLeader()`. */

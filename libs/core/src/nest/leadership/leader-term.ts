@@ -31,6 +31,8 @@ export class LeaderTerm {
   private readonly running = new TransientMap<LeaderWork, AbortController>();
   /** The running calls of listeners, and the work inside them. */
   private readonly ofEvents = new Set<LeaderWork>();
+  /** The work that a shutdown has aborted ahead of the term, and the work inside it. */
+  private readonly lingering = new Set<LeaderWork>();
   /** The running handlers of the start and of the end of this term. */
   readonly handlers = new Set<TermHandler>();
   /** The running work that only the lease keeps from overlapping with that of the next leader. */
@@ -106,11 +108,14 @@ export class LeaderTerm {
     // The record of a job keeps its runs apart, so the other jobs need not wait for one.
     if (kind !== 'run') this.guarded.add(work);
     if (kind === 'event' || (outer && this.ofEvents.has(outer))) this.ofEvents.add(work);
+    if (outer && this.lingering.has(outer)) this.lingering.add(work);
     return work;
   }
 
   finish(work: LeaderWork): void {
+    if (this.running.get(work) === undefined) return;
     this.running.delete(work);
+    this.lingering.delete(work);
     this.ofEvents.delete(work);
     this.settle();
     if (this.guarded.delete(work)) this.reviewRenewals();
@@ -121,6 +126,16 @@ export class LeaderTerm {
     if (this.guarded.size === 0) return;
     this.guarded.clear();
     this.reviewRenewals();
+  }
+
+  /** Aborts the running work of a term that goes on. Returns a function after whose call that work no longer keeps the lease. */
+  abortCalledWork(): () => void {
+    const reason = new ClusterError('CLUSTER_NOT_LEADER', 'this node is shutting down');
+    for (const [work, controller] of this.running) {
+      this.lingering.add(work);
+      inCleanContext(() => controller.abort(reason));
+    }
+    return () => this.lingering.forEach((work) => this.finish(work));
   }
 
   /** Aborts running work before the lease expires, because a renewal is overdue. */

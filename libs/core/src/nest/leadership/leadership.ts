@@ -17,7 +17,15 @@ import type {
 import { traced } from '../tracing/traced.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { LoopBudget } from '../loop-budget.js';
-import { currentWork, endFence, noteLead, noteSignalUse, runWork, takeTick, type Fence } from './current-work.js';
+import {
+  currentWork,
+  endFence,
+  noteLead,
+  noteSignalUse,
+  runWork,
+  takeTick,
+  type Fence,
+} from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms, type WorkKind } from './leader-term.js';
@@ -47,6 +55,8 @@ export abstract class Leadership {
   readonly jobs = new Set<{ readonly hasRun: boolean }>();
   /** @internal The application sees no term of this node. It may still lead, because locks and conditional writes need that (R9). */
   holdsWork = false;
+  /** @internal The monotonic time since which work could begin in the current term, without a break. */
+  openSince = 0;
   protected readonly logger = new TextLogger('ClusterLeadership');
   private readonly renewals: RenewalWatch;
   private readonly unsettled = new UnsettledTerms();
@@ -54,6 +64,7 @@ export abstract class Leadership {
   private term: LeaderTerm | undefined;
   private reports: TermReports | undefined;
   private knownLeader: LeaderView | null = null;
+  private knownToken = 0;
   protected isEndingWork = false;
   private starting: Promise<void> | undefined;
   /** False if this node is not a candidate. Overrides the provider. */
@@ -229,6 +240,11 @@ export abstract class Leadership {
       .finally(() => this.waitingCalls--);
   }
 
+  /** @internal The token of the current term on any node, or else of the last one that this node has known. */
+  get lastToken(): number {
+    return this.leader?.token ?? this.knownToken;
+  }
+
   /** @internal The last known leader is this node. Its lease may have ended since. */
   get isLastLeader(): boolean {
     return this.incarnation !== undefined && this.leader?.incarnation === this.incarnation;
@@ -339,6 +355,11 @@ export abstract class Leadership {
   ): LeaderAttempt<Result> {
     if (!this.takesCalls && !currentWork(this)) return { isDone: false };
     return this.attempt(work, kind);
+  }
+
+  /** @internal As `LeaderTerm.abortCalledWork`. Undefined unless this node leads. */
+  abortCalledWork(): (() => void) | undefined {
+    return this.isLeading ? this.term?.abortCalledWork() : undefined;
   }
 
   /** @internal Leaves new calls to the next leader, and waits for the running ones. Resolves with the rest of the time. */
@@ -487,6 +508,7 @@ export abstract class Leadership {
       },
     );
     this.term = term;
+    this.openSince = this.runtime.mono();
     this.extendReign(provider, token);
     this.unsettled.add(term);
     this.gate.review();
@@ -500,6 +522,7 @@ export abstract class Leadership {
       () => (provider.token() === token ? provider.leadsUntil() - this.runtime.mono() : 0),
       (isOverdue) => {
         if (isOverdue) return term.suspend();
+        if (term.isClosed) this.openSince = this.runtime.mono();
         term.resume();
         this.gate.review();
         this.reports?.review();
@@ -539,6 +562,7 @@ export abstract class Leadership {
     const previous = this.knownLeader;
     if (previous?.incarnation === leader?.incarnation && previous?.token === leader?.token) return;
     this.knownLeader = leader;
+    this.knownToken = leader?.token ?? this.knownToken;
     if (this.reign && leader && leader.token > this.reign.last && leader.incarnation !== this.incarnation)
       this.reign.isOver = true;
     this.gate.review();

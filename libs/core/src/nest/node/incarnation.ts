@@ -4,7 +4,7 @@
  *
  *   state       next                  stages
  *   member      draining, leaving
- *   draining    drained               drain, unseat, handOver, turnAway, settle
+ *   draining    drained               drain, linger, unseat, handOver, turnAway, settle
  *   drained     leaving               finish, at a shutdown
  *   leaving     left                  release, stop, flush
  */
@@ -18,6 +18,7 @@ export type IncarnationState = 'member' | 'draining' | 'drained' | 'leaving' | '
 /** The part of `shutdownTimeoutMs` by which each stage ends. Aborted work always has time to stop. */
 const DRAINING = [
   ['drain', 0.5],
+  ['linger', 0.5],
   ['unseat', 0.75],
   ['handOver', 1],
   ['turnAway', 1],
@@ -65,9 +66,12 @@ export class NodeIncarnation<Running> {
 
   private async runDraining(): Promise<void> {
     this.state = 'draining';
-    const since = this.runtime.mono();
-    for (const [stage, share] of DRAINING)
-      await this.run(stage, Math.max(0, Math.ceil(since + share * this.timeoutMs - this.runtime.mono())));
+    let since = this.runtime.mono();
+    for (const [stage, share] of DRAINING) {
+      const now = this.runtime.mono();
+      await this.run(stage, Math.max(0, Math.ceil(since + share * this.timeoutMs - now)));
+      if (stage === 'linger') since += this.runtime.mono() - now;
+    }
     this.spareMs = Math.floor(since + this.timeoutMs - this.runtime.mono());
     this.state = 'drained';
   }

@@ -64,6 +64,8 @@ type Step = (timeoutMs: number) => unknown;
 export interface Stages {
   /** Calls in progress finish. The node still leads, and nothing is aborted. */
   readonly drain?: Step;
+  /** The node goes on leading for the runs that Nest itself awaits. This stage has its own limit, and its time does not count. */
+  readonly linger?: Step;
   /** The node leaves the voters. It is still a candidate: if all nodes shut down, one must lead to change the list (V2). */
   readonly unseat?: Step;
   /** Work is aborted and awaited, and moves to other nodes. */

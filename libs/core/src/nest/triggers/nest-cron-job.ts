@@ -1,7 +1,7 @@
-/** Reads a `CronJob` of the package `cron`, which Nest mounts for each `@Cron()`. */
+/** Reads and watches a `CronJob` of the package `cron`, which Nest mounts for each `@Cron()`. */
 import { zoneOfOffset } from '../crons/timing/cron-expression.js';
 import { describeRecurrence } from '../crons/timing/recurrence.js';
-import type { Timer } from './timer-jobs.js';
+import type { TimerTimes } from './timer-job.js';
 
 /** A date is an interval whose second tick never comes. */
 const NEVER_MS = 1e13;
@@ -12,16 +12,27 @@ export interface NestCronJob {
   readonly isActive?: boolean;
   readonly running?: boolean;
   readonly runOnce?: boolean;
-  lastExecution?: Date | null;
-  fireOnTick(): unknown;
-  start(): void;
-  setTime(time: unknown): void;
+  readonly waitForCompletion?: boolean;
+  readonly isCallbackRunning?: boolean;
+  nextDate(): unknown;
+  fireOnTick: () => unknown;
+  start: () => void;
+  stop: () => unknown;
+  setTime: (time: unknown) => void;
 }
 
-export function readTiming({ cronTime }: NestCronJob): Pick<Timer, 'expression' | 'timeZone'> {
-  const { source, timeZone, utcOffset } = cronTime;
+export const isOn = (job: NestCronJob): boolean => Boolean(job.isActive ?? job.running);
+
+/** Whether the job skips its ticks, and its `stop()` waits. */
+export const isBusy = (job: NestCronJob): boolean => Boolean(job.waitForCompletion && job.isCallbackRunning);
+
+export function readTimes(job: NestCronJob): TimerTimes {
+  const { source, timeZone, utcOffset } = job.cronTime;
+  // A job that has once had a date stops after its next tick, whatever its time is now.
+  const once = (): string =>
+    describeRecurrence(NEVER_MS, Number(typeof source === 'string' ? job.nextDate() : source));
   return {
-    expression: typeof source === 'string' ? source : describeRecurrence(NEVER_MS, Number(source)),
+    expression: typeof source === 'string' && !job.runOnce ? source : once(),
     timeZone:
       typeof utcOffset === 'number'
         ? zoneOfOffset(utcOffset)
@@ -30,26 +41,32 @@ export function readTiming({ cronTime }: NestCronJob): Pick<Timer, 'expression' 
 }
 
 /**
- * Returns a function that says whether the latest `fireOnTick()` came from the application. The timer sets `lastExecution` once for each
- * of its own calls. A comparison of dates would not do, because a late timer sets two dates before it makes its two calls.
+ * Passes the calls of `fireOnTick()` that the job's own timer makes to `tick`, with a function that completes them. Other calls stay as
+ * they are. When that timer expires, the job becomes inactive without `stop()`, starts again unless it has a date, and fires.
  */
-export function watchFiring(job: NestCronJob): () => boolean {
-  const fire = job.fireOnTick.bind(job);
-  let [last, due, isSameTurn, isAsked] = [job.lastExecution, 0, false, false];
-  Object.defineProperty(job, 'lastExecution', {
-    get: () => last,
-    set: (date: Date) => {
-      last = date;
-      // The application may have wrapped `fireOnTick()`, and dropped the calls of earlier ticks.
-      due = isSameTurn ? due + 1 : 1;
-      isSameTurn = true;
-      void Promise.resolve().then(() => (isSameTurn = false));
-    },
-  });
-  job.fireOnTick = () => {
-    isAsked = due === 0;
-    if (!isAsked) due--;
-    return fire();
+export function divertTicks(job: NestCronJob, tick: (fire: () => unknown) => unknown): void {
+  const [start, stop, fire] = [job.start.bind(job), job.stop.bind(job), job.fireOnTick.bind(job)];
+  let isArmed = isOn(job);
+  const hasExpired = (): boolean => isArmed && !isOn(job);
+  // The application may have wrapped `fireOnTick()`, and its wrapper may wait or drop the call.
+  const divertNext = (): (() => void) => {
+    const { fireOnTick } = job;
+    const restore = (): void => void (job.fireOnTick = fireOnTick);
+    job.fireOnTick = () => (restore(), tick(() => job.fireOnTick()));
+    return restore;
   };
-  return () => isAsked;
+  job.start = () => {
+    const firesNext = hasExpired() && !job.runOnce;
+    // A timer that has missed its time fires within `start()`.
+    const restore = divertNext();
+    try {
+      start();
+    } finally {
+      restore();
+      isArmed = isOn(job);
+    }
+    if (firesNext) divertNext();
+  };
+  job.stop = () => ((isArmed = false), stop());
+  job.fireOnTick = () => (hasExpired() ? ((isArmed = false), tick(fire)) : fire());
 }

@@ -1,128 +1,242 @@
-/** On a follower, a direct call of a timer's method asks the leader for one run (L14). Calls at the same time share it. */
+/**
+ * On a follower, a direct call of a timer's method is one request to the leader, which is repeated only after a refusal (L14). It says
+ * where the call comes from, so that the leader can drop what one process would not have done.
+ */
 import { Inject, Injectable } from '@nestjs/common';
+import { ClusterError } from '@nest-cluster/protocol';
 import { inCleanContext } from '../../ports/clean-context.js';
-import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
-import { callHandler } from '../application-call.js';
+import { pause, TIMER_MAX_MS, type Runtime } from '../../ports/runtime.js';
+import { codeOf, isObject } from '../../ports/unknown-value.js';
+import { watchUnheard } from '../application-call.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
+import type { ClusterMessage } from '../bus/cluster-message.js';
+import { decodeError } from '../bus/forwarded-errors.js';
+import { currentOrigin, type CallOrigin } from '../call-origin.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
+import { HandlerExplorer } from '../events/handler.explorer.js';
 import { InstanceMap } from '../instance-map.js';
 import type { ClusterLeadership, TimerCalls } from '../leadership/cluster-leadership.js';
-import { electionNameOf, electionOf, mayWork } from '../leadership/leader-only.rules.js';
+import { isInsideWork } from '../leadership/current-work.js';
+import { electionNameOf, electionOf, otherwiseOf } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { declarationOf, type Declaration } from '../methods.js';
 import { LocalNode } from '../node/local-node.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
+import type { NestScheduler } from './nest-scheduler.js';
+import { isOwnEvent } from './refusals.js';
+import { nameSource, type Source } from './repeated-calls.js';
+import { RunAnswers, type AnswerParts, type Cause, type RunAnswer, type RunRequest } from './run-answers.js';
+import { StartRuns } from './start-runs.js';
+import type { TimedMethod } from './timed-methods.js';
 
-/** The leader gathers requests for so long before the run, in milliseconds. */
-const GATHER_MS = 250;
-/** A request takes about so long to reach the leader, so a run that is no older has begun at the time of its call. In milliseconds. */
-const WAY_MS = 25;
-/** The timeout of a request, and the delay before the next one, in milliseconds. */
-const REQUEST_MS = { timeout: 5_000, delay: 250 };
+/** The interval at which a request looks for a leader that takes it, in milliseconds. */
+const RETRY_MS = 100;
+/** The longest wait of a caller for such a leader, in milliseconds. The calls that all replicas make wait as long as their node runs. */
+const PATIENCE_MS = 300_000;
+/** The most requests of one method that wait for a leader, and that a leader answers at once. */
+const REQUESTS_MAX = 1_000;
+/** Further calls of one method in the bootstrap hooks count as the last of these. */
+const START_CALLS_MAX = 100;
+/** These errors say that the request has not run. */
+const UNSENT: readonly unknown[] = ['CLUSTER_NODE_UNKNOWN', 'CLUSTER_NO_HANDLER', 'CLUSTER_NOT_STARTED'];
 
-/** A leader-only method of a timer or a job. */
-export interface TimedMethod {
-  readonly instance: object;
-  readonly method: object;
-  readonly label: string;
-  readonly call: () => unknown;
-}
-
-interface Target extends TimedMethod {
+interface Target {
+  readonly timed: TimedMethod;
   readonly topic: string;
-  /** `again`: a further call came while a request was under way. */
-  state: 'idle' | 'asking' | 'again';
-  /** On the leader, resolves when the next run has begun. */
-  begun?: Promise<void> | undefined;
-  /** The monotonic time at which the last run on this node began, and at which the last request came. */
-  ranAt?: number;
-  askedAt?: number;
+  readonly answers: RunAnswers;
+  /** The number of calls that the bootstrap hooks have made. */
+  startCalls: number;
+  waiting: number;
+  /** The requests of timers and listeners that wait for a leader. Later calls from the same source share them. */
+  readonly shared: Map<string, Promise<void>>;
 }
 
 @Injectable()
 export class RunRequests implements TimerCalls {
   private readonly targets = new InstanceMap<Map<Declaration | undefined, Target>>();
   private readonly closing = new AbortController();
+  /** The labels of the decorated listeners. */
+  private readonly listeners = new Set<string>();
 
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(StartRuns) private readonly starts: StartRuns,
+    @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     leadership.runRequests = this;
+    explorer.inspect({ handler: (_method, label) => void this.listeners.add(label) });
     node.register('requests for runs', { closed: () => this.closing.abort() });
   }
 
-  add(timed: TimedMethod): void {
-    let topic = `nest-cluster:run:${timed.label}`;
-    while (this.bus.handlers.topics.includes(topic)) topic += '+';
-    const target: Target = { ...timed, topic, state: 'idle' };
-    const { instance, method } = timed;
-    this.targets.set(instance, new Map(this.targets.get(instance)).set(declarationOf(method), target));
-    this.bus.handle(topic, () => this.takeRequest(target), { concurrency: 1_000 });
+  add(methods: readonly TimedMethod[], scheduler: NestScheduler): void {
+    const { node, starts, runtime, bus } = this;
+    const parts: AnswerParts = {
+      node,
+      starts,
+      runtime,
+      closing: this.closing.signal,
+      hasSource: ({ kind, name }) =>
+        kind === 'listener'
+          ? this.listeners.has(name)
+          : kind === 'decorated' || (kind !== 'message' && scheduler.has(kind, name)),
+      report: (timed, error) => this.report(timed, error),
+    };
+    for (const timed of methods) {
+      const { instance, method, label } = timed;
+      let topic = `nest-cluster:run:${label}`;
+      while (bus.handlers.topics.includes(topic)) topic += '+';
+      const answers = new RunAnswers(timed, topic, () => this.findElection(timed), parts);
+      const target: Target = { timed, topic, answers, startCalls: 0, waiting: 0, shared: new Map() };
+      this.targets.set(instance, new Map(this.targets.get(instance)).set(declarationOf(method), target));
+      const answer = (message: ClusterMessage): Promise<RunAnswer> =>
+        answers.answer(
+          message as ClusterMessage<RunRequest | undefined>,
+          node.started().plane.view().self.name,
+        );
+      bus.handle(topic, answer, { concurrency: REQUESTS_MAX });
+    }
   }
 
-  askForRun(instance: object, method: object): boolean {
-    const target = this.targets.get(instance)?.get(declarationOf(method));
-    if (target !== undefined && !this.leadership.holdsWork) void inCleanContext(() => this.ask(target));
-    return target !== undefined;
+  admitCall(instance: object, method: object, isPlain: boolean, election: Leadership): boolean {
+    const origin = currentOrigin();
+    if (origin && 'noteWork' in origin) origin.noteWork?.(election);
+    const target = isPlain && !otherwiseOf(method) ? this.findTarget(instance, method) : undefined;
+    return target?.answers.admitOwnCall(this.findCause(target)) ?? true;
   }
 
-  noteRun(instance: object, method: object): void {
-    const target = this.targets.get(instance)?.get(declarationOf(method));
-    if (target !== undefined) target.ranAt = this.runtime.mono();
+  askForRun(instance: object, method: object, hasCaller: boolean): Promise<void> | undefined {
+    const target = this.findTarget(instance, method);
+    return target && this.ask(target, false, hasCaller);
   }
 
-  private findElection({ method }: Target): Leadership {
+  /** As under Nest, `fireOnTick()` never rejects. */
+  async askToFire(timed: TimedMethod): Promise<void> {
+    const target = this.findTarget(timed.instance, timed.method);
+    if (target) await this.ask(target, true, true).catch((error: unknown) => this.report(timed, error));
+  }
+
+  private findTarget(instance: object, method: object): Target | undefined {
+    return this.targets.get(instance)?.get(declarationOf(method));
+  }
+
+  private findElection({ method }: TimedMethod): Leadership {
     return electionOf(method, this.leadership) ?? this.leadership;
   }
 
-  /** Asks until some leader has begun a run. */
-  private async ask(target: Target): Promise<void> {
-    if (target.state !== 'idle') return void (target.state = 'again');
-    const { signal } = this.closing;
-    target.state = 'asking';
-    // Calls of the same turn share the first request.
-    await pause(0, signal, inBackground(this.runtime));
-    while (!signal.aborted) {
-      target.state = 'asking';
-      const hasBegun = await this.request(target).then(
-        () => true,
-        () => false,
-      );
-      if (hasBegun && target.state === 'asking') break;
-      if (!hasBegun) await pause(REQUEST_MS.delay, signal, inBackground(this.runtime));
+  /** Counts the call if it comes from a bootstrap hook. */
+  private findCause(target: Target): Cause | undefined {
+    const source = findSource(currentOrigin());
+    if (source) return { type: 'source', source, token: this.findElection(target.timed).lastToken };
+    if (this.node.isOpen || this.node.shutdown.hasBegun) return undefined;
+    target.startCalls = Math.min(target.startCalls + 1, START_CALLS_MAX);
+    return { type: 'start', index: target.startCalls, ageMs: this.starts.ageMs };
+  }
+
+  private ask(target: Target, fires: boolean, hasPromise: boolean): Promise<void> {
+    const { isOpen, shutdown, state } = this.node;
+    const election = this.findElection(target.timed);
+    const cause = this.findCause(target);
+    const source = cause?.type === 'source' ? cause.source : undefined;
+    const isLed = election.leader !== null && !election.isLastLeader;
+    if (this.leadership.holdsWork || (source?.kind === 'decorated' && isLed)) return Promise.resolve();
+    // The next leader may be waiting for these hooks or for this work, or may never come.
+    const isInHook = !isOpen || (shutdown.hasBegun && state !== 'draining');
+    const hasCaller = hasPromise && !isInHook && !isInsideWork(election);
+    const send = (): Promise<void> => inCleanContext(() => this.request(target, { fires, hasCaller, cause }));
+    const report = (error: unknown): void => this.report(target.timed, error);
+    const shared = source && target.shared.get(nameSource(source));
+    const ended = shared ?? send();
+    if (source && !shared && this.findLeader(target) === undefined)
+      target.shared.set(nameSource(source), ended);
+    if (hasCaller) return watchUnheard(ended, shared ? () => undefined : report);
+    if (!shared) ended.catch(report);
+    return Promise.resolve();
+  }
+
+  /** The name of the leader, if it has the method and this node may ask it. */
+  private findLeader({ timed, topic }: Target): string | undefined {
+    const { node, bus } = this;
+    const name = this.findElection(timed).leader?.name;
+    const mayAsk = node.isOpen && node.running?.data.isMember === true;
+    return mayAsk && name !== undefined && bus.handlersOf(topic).includes(name) ? name : undefined;
+  }
+
+  private async request(target: Target, request: RunRequest): Promise<void> {
+    const { timed, topic } = target;
+    const { cause } = request;
+    const deadline = cause ? Infinity : this.runtime.mono() + PATIENCE_MS;
+    for (;;) {
+      const leader = this.findLeader(target);
+      if (leader !== undefined) {
+        if (cause?.type === 'source') target.shared.delete(nameSource(cause.source));
+        const body =
+          cause?.type === 'start' ? { ...request, cause: { ...cause, ageMs: this.starts.ageMs } } : request;
+        const answer = await this.send(leader, topic, body);
+        if (answer?.type === 'threw') throw decodeError(answer.error, []);
+        if (answer?.type !== 'refused') return;
+      }
+      const isHopeless = this.node.shutdown.hasBegun && this.leadership.isLeavingWithoutLeader;
+      if (isHopeless || this.closing.signal.aborted) {
+        // The replicas that stay make such a call too.
+        if (cause) return;
+        throw new ClusterError(
+          'CLUSTER_STOPPED',
+          `${timed.label} did not run: this node leaves, and there is no leader`,
+        );
+      }
+      if (this.runtime.mono() >= deadline || target.waiting >= REQUESTS_MAX)
+        throw new ClusterError(
+          'CLUSTER_NOT_LEADER',
+          `${timed.label} did not run, because no leader with this method has taken its calls for too long`,
+        );
+      target.waiting++;
+      await pause(RETRY_MS, this.closing.signal, this.runtime);
+      target.waiting--;
     }
-    target.state = 'idle';
   }
 
-  private async request(target: Target): Promise<void> {
-    const leader = this.findElection(target).leader?.name;
-    if (leader === undefined || !this.bus.handlersOf(target.topic).includes(leader))
-      throw new Error('no leader has the method');
-    await this.bus.request(leader, target.topic, undefined, { timeoutMs: REQUEST_MS.timeout });
+  /** A leader of 0.9.0 answers with nothing when the run has begun, and refuses with an error. */
+  private async send(leader: string, topic: string, body: RunRequest): Promise<RunAnswer | undefined> {
+    try {
+      return (await this.bus.request(leader, topic, body, { timeoutMs: TIMER_MAX_MS })) as
+        RunAnswer | undefined;
+    } catch (error) {
+      const cause: unknown = isObject(error) && Reflect.get(error, 'cause');
+      if (
+        UNSENT.includes(codeOf(error)) ||
+        [error, cause].some((each) => codeOf(each) === 'CLUSTER_NOT_LEADER')
+      )
+        return { type: 'refused' };
+      // This node has left, and the leader goes on with the run.
+      if (codeOf(error) === 'CLUSTER_STOPPED' && !body.hasCaller) return undefined;
+      throw error;
+    }
   }
 
-  private takeRequest(target: Target): Promise<void> {
-    target.askedAt = this.runtime.mono();
-    return (target.begun ??= this.runSoon(target));
+  private report({ label, method }: TimedMethod, error: unknown): void {
+    new TextLogger('ClusterLeadership').reportFailure(`a call of ${label} that nothing awaits failed`, error);
+    this.events.emitFailure(error, 'leaderWork', label, electionNameOf(method));
   }
+}
 
-  private async runSoon(target: Target): Promise<void> {
-    await pause(GATHER_MS, this.closing.signal, this.runtime);
-    target.begun = undefined;
-    if ((target.ranAt ?? -Infinity) >= (target.askedAt ?? 0) - WAY_MS) return;
-    const election = this.findElection(target);
-    if (!this.node.isOpen || !mayWork(election)) throw election.refusal();
-    void (async () => callHandler(target.call))().catch((error: unknown) => {
-      new TextLogger('ClusterLeadership').reportFailure(
-        `${target.label} failed in a run that another node has asked for`,
-        error,
-      );
-      this.events.emitFailure(error, 'leaderWork', 'leader work', electionNameOf(target.method));
-    });
+/** Undefined for an event that only this node gets. */
+function findSource(origin: CallOrigin | undefined): Source | undefined {
+  if (origin === undefined) return undefined;
+  switch (origin.kind) {
+    case 'decorated':
+      return { kind: origin.kind, name: '' };
+    case 'message':
+      return { kind: origin.kind, name: origin.name, subject: origin.describe() };
+    case 'listener':
+      return isOwnEvent(origin.type) || origin.type.endsWith('Missed')
+        ? undefined
+        : { kind: origin.kind, name: origin.name, subject: origin.type };
+    default:
+      return { kind: origin.kind, name: origin.name };
   }
 }

@@ -24,6 +24,7 @@ describe('the filters of the jobs view', () => {
       running: 1,
       scheduled: 4_900,
       paused: 4,
+      stopped: 0,
       disabled: 0,
     };
     const counts = ['', ...Object.keys(states)].map((state) =>

@@ -61,7 +61,7 @@ function countSchedules(state: string, handlers: Handlers, counts: ScheduleCount
   if (counts.isPartial) {
     exact['running'] = sumOf(({ running }) => running);
     exact['blocked'] = sumOf(({ nodes, schedules }) => (nodes.length === 0 ? schedules : 0));
-    exact['disabled'] = 0;
+    exact['stopped'] = exact['disabled'] = 0;
     const held = sumOf(({ isPaused, nodes, schedules, running, failing }) =>
       isPaused && nodes.length > 0 ? Math.max(0, schedules - running - failing) : 0,
     );

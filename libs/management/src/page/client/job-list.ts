@@ -16,7 +16,18 @@ const PAGE_MAX = 1_000;
 /** Each selected schedule takes a request of its own. */
 const SELECTED_MAX = 10_000;
 const FINDINGS_MAX = 3;
-const STATES = ['', 'failed', 'retrying', 'blocked', 'due', 'running', 'scheduled', 'paused', 'disabled'];
+const STATES = [
+  '',
+  'failed',
+  'retrying',
+  'blocked',
+  'due',
+  'running',
+  'scheduled',
+  'paused',
+  'stopped',
+  'disabled',
+];
 
 export class JobList {
   /** The page reports the first failure, before the nodes warn. */

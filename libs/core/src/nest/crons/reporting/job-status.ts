@@ -46,9 +46,10 @@ export type CronProblem = 'failing' | 'blocked' | 'delayed';
 /**
  * `scheduled`: it waits for its tick, or for a free slot. `retrying`: it waits for another attempt, or was postponed by its lock or rate
  * limit. `failed`: its last run has failed. A recurring schedule then still has its next tick, and one for a single time has no run ahead.
- * `blocked`: no node runs it.
+ * `blocked`: no node runs it. `stopped`: the application has stopped or deleted its timer on the leader.
  */
-export type CronState = 'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'disabled';
+export type CronState =
+  'scheduled' | 'running' | 'retrying' | 'failed' | 'blocked' | 'paused' | 'stopped' | 'disabled';
 
 /** A job or a schedule, as this node knows it. Times are milliseconds since 1970. */
 export interface CronStatus {
@@ -314,6 +315,7 @@ export class JobStatus {
       own?.timing ?? (record ? timingOf(record) : offers[0]) ?? {};
     const nodes = this.nodesOf(method);
     const isDisabled = nodes.length === 0 && (offers.length > 0 || own?.isDisabled === true);
+    const isStopped = offers.some((offer) => offer.isStopped);
     const { run = null, last = null, succeededAt = null, missed = 0, upTo = 0 } = record ?? {};
     const isPaused = record?.isPaused === true || this.records.isHeld(method);
     const waitingSince =
@@ -334,7 +336,7 @@ export class JobStatus {
       timeZone,
       at: record?.definition?.at ?? null,
       data: record && dataOf(record),
-      next: isPaused || isDisabled || record?.isCancelled ? null : (run?.retryAt ?? tick),
+      next: isPaused || isDisabled || isStopped || record?.isCancelled ? null : (run?.retryAt ?? tick),
       isPaused,
       isDisabled,
       nodes,
@@ -349,7 +351,7 @@ export class JobStatus {
       succeededAt,
       missed,
     };
-    const state = findCronState(status);
+    const state = isStopped && !isClaimed(run) ? 'stopped' : findCronState(status);
     if (state !== 'failed' || !record || !awaitsOnlyTick(record)) return Object.assign(status, { state });
     // Only a manual run begins during a pause.
     return Object.assign(status, {

@@ -256,10 +256,10 @@ export class CronJob {
     for (const { run } of this.runs.all.values()) run.abort('stopped', leaving());
   }
 
-  /** The current runs do not count as completed, however they end. */
+  /** The current runs do not count as completed, however they end, unless Nest awaits them. */
   abandon(): void {
     this.stop();
-    for (const { run } of this.runs.all.values()) run.abandon();
+    if (!this.method.timer?.waitsForRun) for (const { run } of this.runs.all.values()) run.abandon();
     this.runs.releaseEvents();
   }
 

@@ -21,7 +21,9 @@ export type Effect<Type> = Extract<SchedulerEffect, { readonly type: Type }>;
 
 export interface TimerState {
   /** What the other nodes must know. */
-  describe(): Pick<JobOffer, 'runningSince' | 'doneUntil'>;
+  describe(): Pick<JobOffer, 'runningSince' | 'isStopped' | 'isBusy'>;
+  /** Nest's shutdown waits for its runs, so they may outlast the handover. */
+  readonly waitsForRun: boolean;
   /** Returns undefined while the ticks must wait. */
   adjustPlan(plan: JobPlan, record: CronRecord | undefined): JobPlan | undefined;
 }

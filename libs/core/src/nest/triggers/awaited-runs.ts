@@ -1,0 +1,48 @@
+/**
+ * Nest's shutdown waits for the runs of cron jobs with `waitForCompletion`, and nobody repeats them. So the node goes on leading for a
+ * while. Their signals abort as usual, because a run may go on until that happens (L15).
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import type { Runtime } from '../../ports/runtime.js';
+import type { Leadership } from '../leadership/leadership.js';
+import { LocalNode } from '../node/local-node.js';
+import { TextLogger } from '../text-logger.js';
+import { RUNTIME } from '../tokens.js';
+import { holdsWithin } from '../with-timeout.js';
+import { isBusy, type NestCronJob } from './nest-cron-job.js';
+
+/** The longest time for which such a run keeps all other leader work on a node that shuts down, in milliseconds. */
+const LINGER_MS = 30_000;
+
+@Injectable()
+export class AwaitedRuns {
+  /** The jobs whose last run has done leader work, with its elections. */
+  private readonly jobs = new Map<NestCronJob, Set<Leadership>>();
+
+  constructor(
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    node.register('runs that Nest awaits', { linger: () => node.shutdown.hasBegun && this.linger() });
+  }
+
+  noteWork(job: NestCronJob, election: Leadership): void {
+    if (!isBusy(job)) return;
+    for (const other of this.jobs.keys()) if (!isBusy(other)) this.jobs.delete(other);
+    this.jobs.set(job, (this.jobs.get(job) ?? new Set<Leadership>()).add(election));
+  }
+
+  private listElections(): Leadership[] {
+    const all = [...this.jobs].flatMap(([job, elections]) => (isBusy(job) ? [...elections] : []));
+    return [...new Set(all)].filter(({ isLeading }) => isLeading);
+  }
+
+  private async linger(): Promise<void> {
+    const releases = this.listElections().map((election) => election.abortCalledWork());
+    if (await holdsWithin(LINGER_MS, () => this.listElections().length === 0, this.runtime)) return;
+    new TextLogger('ClusterLeadership').warn(
+      `a cron job with waitForCompletion still runs ${LINGER_MS / 1_000} s after its signal aborted. It goes on, but this node no longer leads`,
+    );
+    for (const release of releases) release?.();
+  }
+}

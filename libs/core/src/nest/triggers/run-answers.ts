@@ -1,0 +1,110 @@
+/** The leader's side of the requests for runs of one method (L14). */
+import { inCleanContext } from '../../ports/clean-context.js';
+import { pause, type Runtime } from '../../ports/runtime.js';
+import { endOf } from '../application-call.js';
+import type { ClusterMessage } from '../bus/cluster-message.js';
+import { encodeError, type Thrown } from '../bus/forwarded-errors.js';
+import { mayWork } from '../leadership/leader-only.rules.js';
+import type { Leadership } from '../leadership/leadership.js';
+import type { LocalNode } from '../node/local-node.js';
+import { RepeatedCalls, type Source } from './repeated-calls.js';
+import type { StartRuns } from './start-runs.js';
+import type { TimedMethod } from './timed-methods.js';
+
+/** Why all replicas make a call. */
+export type Cause =
+  /** Its number among the calls of its bootstrap hooks, and how long ago its process started. */
+  | { readonly type: 'start'; readonly index: number; readonly ageMs: number }
+  /** `token` is that of the last leader that its node knew at the call. */
+  | { readonly type: 'source'; readonly source: Source; readonly token: number };
+
+export interface RunRequest {
+  /** The call is one of `fireOnTick()`. */
+  readonly fires: boolean;
+  /** A caller waits for the error. */
+  readonly hasCaller: boolean;
+  readonly cause: Cause | undefined;
+}
+
+/** After `refused`, nothing has run. */
+export type RunAnswer =
+  { readonly type: 'ended' | 'refused' } | { readonly type: 'threw'; readonly error: Thrown };
+
+export interface AnswerParts {
+  readonly node: LocalNode;
+  readonly starts: StartRuns;
+  readonly runtime: Runtime;
+  readonly closing: AbortSignal;
+  readonly hasSource: (source: Source) => boolean;
+  /** Takes an error that no caller gets. */
+  readonly report: (timed: TimedMethod, error: unknown) => void;
+}
+
+/** A node of 0.9.0 does not say where its call comes from. Its requests share a run with the calls of so many milliseconds around them. */
+const FORMER_MS = 250;
+
+export class RunAnswers {
+  private readonly repeated: RepeatedCalls;
+  private calledAt = -Infinity;
+
+  constructor(
+    private readonly timed: TimedMethod,
+    private readonly topic: string,
+    private readonly findElection: () => Leadership,
+    private readonly parts: AnswerParts,
+  ) {
+    this.repeated = new RepeatedCalls(parts.hasSource, parts.closing, parts.runtime);
+  }
+
+  /** This node leads, and is about to run a call of its own. Returns false if another replica has made that call. */
+  admitOwnCall(cause: Cause | undefined): boolean {
+    this.calledAt = this.parts.runtime.mono();
+    if (cause?.type === 'source') this.repeated.noteOwnCall(cause.source, cause.token);
+    return cause?.type !== 'start' || this.admitStart(cause);
+  }
+
+  async answer(
+    { body, from, signal }: ClusterMessage<RunRequest | undefined>,
+    self: string,
+  ): Promise<RunAnswer> {
+    const election = this.findElection();
+    if (!body) return this.answerFormer(election);
+    const { fires, hasCaller, cause } = body;
+    const isOwn = from === self;
+    const isOfTerm = (): boolean => cause?.type === 'source' && cause.token === election.token;
+    if (cause?.type === 'source' && !isOwn) await this.repeated.awaitOwnCall(cause.source, isOfTerm());
+    // The hooks of this node may still make the same call (N10).
+    if (!this.parts.node.isOpen) return { type: 'refused' };
+    const { call, fire = call } = this.timed;
+    const attempt = election.serve(async (_signal, token) => {
+      if (cause?.type === 'start' && !this.admitStart(cause)) return;
+      if (cause?.type === 'source' && !this.repeated.admit(cause.source, token, isOfTerm(), isOwn)) return;
+      await endOf(fires ? fire() : call());
+    });
+    if (!attempt.isDone) return { type: 'refused' };
+    try {
+      await attempt.result;
+    } catch (error) {
+      if (hasCaller && !signal.aborted) return { type: 'threw', error: encodeError(error) };
+      this.parts.report(this.timed, error);
+    }
+    return { type: 'ended' };
+  }
+
+  private admitStart({ index, ageMs }: Extract<Cause, { type: 'start' }>): boolean {
+    return this.parts.starts.admitRun(`${this.topic} ${index}`, ageMs) !== undefined;
+  }
+
+  /** Such a node repeats its request after an error, and after five seconds without an answer. */
+  private answerFormer(election: Leadership): RunAnswer {
+    const { node, runtime, closing, report } = this.parts;
+    if (!node.isOpen || !mayWork(election)) throw election.refusal();
+    const since = runtime.mono() - FORMER_MS;
+    const run = async (): Promise<void> => {
+      await pause(FORMER_MS, closing, runtime);
+      if (this.calledAt < since) await endOf(this.timed.call());
+    };
+    inCleanContext(run).catch((error: unknown) => report(this.timed, error));
+    return { type: 'ended' };
+  }
+}

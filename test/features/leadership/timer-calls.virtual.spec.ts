@@ -1,0 +1,239 @@
+/** The calls that the application makes of a leader-only method with a timer (L14). */
+import { Inject, Injectable, type OnApplicationBootstrap, type Provider } from '@nestjs/common';
+import { EventEmitter2, EventEmitterModule, OnEvent } from '@nestjs/event-emitter';
+import { Cron, Interval, SchedulerRegistry } from '@nestjs/schedule';
+import {
+  ClusterBus,
+  ClusterEvents,
+  LeaderOnly,
+  OnClusterMessage,
+  OnEveryNode,
+  OnNodeDown,
+  type HandlerFailedEvent,
+} from '@nest-cluster/core';
+import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { CronJob } from 'cron';
+import { checkRule, outcomeOf, replaceMethod } from '../store/rules.fixture.js';
+import { BACKENDS, stage, VIRTUAL_TIMERS } from './leader-work.fixture.js';
+
+let runs: number;
+let work: () => unknown;
+const reset = (): void => void ([runs, work] = [0, () => undefined]);
+
+@Injectable()
+class Reports {
+  @Cron('0 0 29 2 *', { name: 'report' })
+  @LeaderOnly()
+  async send(): Promise<void> {
+    runs++;
+    await work();
+  }
+}
+
+@Injectable()
+class Caller {
+  constructor(@Inject(Reports) readonly reports: Reports) {}
+}
+
+function listFailures(nodes: readonly TestNode[]): HandlerFailedEvent[] {
+  const failures: HandlerFailedEvent[] = [];
+  for (const node of nodes)
+    node.get(ClusterEvents).subscribe('handlerFailed', (event) => void failures.push(event));
+  return failures;
+}
+
+const runsEachCall = replaceMethod('RunRequests', 'findCause', () => undefined);
+
+describe.each(BACKENDS)('L14 on the %s', (backend) => {
+  async function start(...providers: Provider[]) {
+    reset();
+    const cluster = await stage.start([VIRTUAL_TIMERS, Reports, ...providers], { backend });
+    return { cluster, leader: cluster.leader!, follower: stage.followers[0]! };
+  }
+
+  it('a caller gets the end of a long run, or its error, and the run is not repeated', async () => {
+    const { cluster, follower } = await start();
+    const [failures, since] = [listFailures(cluster.nodes), cluster.now];
+    work = () => stage.sleep(40_000).then(() => Promise.reject(new RangeError('no ledger')));
+    await expect(cluster.finish(follower.get(Reports).send())).rejects.toMatchObject({
+      name: 'RangeError',
+      message: 'no ledger',
+    });
+    expect(cluster.now - since).toBeGreaterThanOrEqual(40_000);
+    await cluster.advance(1_000);
+    expect([runs, failures, stage.lines]).toEqual([1, [], []]);
+  });
+
+  it('a caller gets an error when the leader is lost, and the next leader does not repeat the run', async () => {
+    const { cluster, leader, follower } = await start();
+    work = () => stage.sleep(60_000);
+    const outcome = outcomeOf(follower.get(Reports).send());
+    await cluster.advance(1_000);
+    stage.cutOff(leader);
+    expect(await cluster.finish(outcome)).toBe('CLUSTER_NODE_DOWN');
+    await cluster.advance(20_000);
+    expect(runs).toBe(1);
+  });
+
+  it.each(['nothing awaits', 'has lost its caller'])(
+    'the error of a call that %s is reported once',
+    async (how) => {
+      const { cluster, follower } = await start();
+      const failures = listFailures(cluster.nodes);
+      work = () => stage.sleep(20_000).then(() => Promise.reject(new Error('no ledger')));
+      const call = follower.get(Reports).send();
+      if (how === 'has lost its caller')
+        await Promise.all([outcomeOf(call), cluster.advance(100).then(() => follower.stop())]);
+      await cluster.advance(25_000);
+      await new Promise((resolve) => setImmediate(resolve));
+      expect(failures).toMatchObject([{ error: { message: 'no ledger' }, handler: 'Reports.send()' }]);
+    },
+  );
+
+  checkRule(
+    'a timer of the registry gives one run for each tick, however late a follower is',
+    async () => {
+      const { cluster } = await start();
+      for (const node of [cluster.leader!, ...stage.followers]) {
+        const send = (): void => void node.get(Reports).send();
+        node.get(SchedulerRegistry).addInterval('more', setInterval(send, 10_000));
+        await cluster.advance(3_000);
+      }
+      await cluster.advance(29_000);
+      expect(runs).toBe(3);
+    },
+    { 'the leader runs each call': runsEachCall },
+  );
+
+  it('a timer that only a follower has runs at each tick, and a bare one on each replica', async () => {
+    const { cluster, follower } = await start();
+    const job = CronJob.from({
+      cronTime: '*/10 * * * * *',
+      onTick: () => follower.get(Reports).send(),
+      start: true,
+    });
+    follower.get(SchedulerRegistry).addCronJob('own', job);
+    await cluster.advance(31_000);
+    expect(runs).toBe(3);
+    void job.stop();
+    for (const node of cluster.nodes) setTimeout(() => void node.get(Reports).send(), 1_000);
+    await cluster.advance(2_000);
+    expect(runs).toBe(6);
+  });
+
+  checkRule(
+    'the ticks of a timer between two leaders give one run',
+    async () => {
+      class Timer extends Caller {
+        @Interval(20_000)
+        tick(): Promise<void> {
+          return this.reports.send();
+        }
+      }
+      const { cluster } = await start(Timer);
+      for (const node of cluster.nodes) node.leadership.standBack(true);
+      await cluster.advance(31_000);
+      for (const node of cluster.nodes) node.leadership.standBack(false);
+      await cluster.advance(15_000);
+      expect(runs).toBe(1);
+    },
+    { 'the leader runs each call': runsEachCall },
+  );
+
+  it('a listener gives one run, also for the end of the leader', async () => {
+    class Listener extends Caller {
+      @OnNodeDown()
+      async repair(): Promise<void> {
+        await this.reports.send();
+      }
+    }
+    const { cluster, leader } = await start(Listener);
+    await leader.stop();
+    await cluster.advance(10_000);
+    expect(runs).toBe(1);
+  });
+
+  it('a subscriber of the store gives one run', async () => {
+    const { cluster, follower } = await start();
+    for (const node of cluster.nodes) node.store.subscribe('order', () => node.get(Reports).send());
+    await cluster.finish(follower.store.set('order', 1));
+    await cluster.advance(5_000);
+    expect(runs).toBe(1);
+  });
+
+  it('a message gives one run, whether it is published or sent to a follower', async () => {
+    class Listener extends Caller {
+      @OnClusterMessage('refresh')
+      refresh(): Promise<void> {
+        return this.reports.send();
+      }
+    }
+    const { cluster, leader, follower } = await start(Listener);
+    leader.get(ClusterBus).publish('refresh', 1);
+    leader.get(ClusterBus).send(follower.name, 'refresh', 2);
+    await cluster.advance(5_000);
+    expect(runs).toBe(2);
+  });
+
+  checkRule(
+    'replicas that start together make the calls of their hooks once, and a later one makes them again',
+    async () => {
+      class Starter extends Caller implements OnApplicationBootstrap {
+        async onApplicationBootstrap(): Promise<void> {
+          await this.reports.send();
+          await this.reports.send();
+        }
+      }
+      const { cluster, follower } = await start(Starter);
+      expect(runs).toBe(2);
+      await stage.replace(follower);
+      await cluster.advance(5_000);
+      expect(runs).toBe(4);
+    },
+    { 'each start runs': replaceMethod('StartRuns', 'admitRun', () => 0) },
+  );
+
+  it('a call of an overridden method is one run of that method', async () => {
+    let endings = 0;
+    class Longer extends Reports {
+      override async send(): Promise<void> {
+        await super.send();
+        endings++;
+      }
+    }
+    const { cluster, follower } = await start(Longer);
+    await cluster.finish(follower.get(Longer).send());
+    expect([runs, endings]).toEqual([1, 1]);
+  });
+
+  it('a shutdown hook does not wait for its run', async () => {
+    class Closer extends Caller {
+      onModuleDestroy(): Promise<void> {
+        return this.reports.send();
+      }
+    }
+    const { cluster, follower } = await start(Closer);
+    const since = cluster.now;
+    work = () => stage.sleep(60_000);
+    await follower.stop();
+    expect([runs, cluster.now - since < 5_000]).toEqual([1, true]);
+  });
+});
+
+it('L14: an event for @OnEveryNode() that a follower emits gives one run', async () => {
+  class Listener extends Caller {
+    @OnEvent('changed')
+    @OnEveryNode()
+    refresh(): Promise<void> {
+      return this.reports.send();
+    }
+  }
+  reset();
+  const cluster = (stage.cluster = await ClusterTestingModule.start({
+    seed: 1,
+    module: (node) => ({ imports: [node, EventEmitterModule.forRoot()], providers: [Reports, Listener] }),
+  }));
+  stage.followers[0]!.get(EventEmitter2).emit('changed');
+  await cluster.advance(5_000);
+  expect(runs).toBe(1);
+});
