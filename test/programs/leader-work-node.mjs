@@ -1,4 +1,4 @@
-// A node with a leader-only job of every second, a poller and a slow listener. It also runs on the last release, which FORMER tells it.
+// A node with a leader-only job of every second, a poller and a slow listener. It also runs on the last release.
 // All nodes append what they do to the file JOURNAL.
 import 'reflect-metadata';
 import { appendFileSync } from 'node:fs';
@@ -18,11 +18,10 @@ import {
   OnLeadershipAcquired,
   OnStoreWritten,
 } from '@nest-cluster/core';
-import { CronTime } from 'cron';
 
-const { JOURNAL, FORMER, CLUSTER_NODE_NAME: node } = process.env;
+const { JOURNAL, CLUSTER_NODE_NAME: node } = process.env;
 const [SECOND_MS, POLL_MS, SHIP_MS] = [1_000, 100, 60];
-/** The poller of each process throws once, after so many rounds. The last release would not restart it. */
+/** The poller of each process throws once, after so many rounds. */
 const POLLS = 20;
 
 const note = (deed, value) =>
@@ -30,24 +29,15 @@ const note = (deed, value) =>
 let hangs = false;
 let polls = 0;
 
-/** The times for which Nest's timer was set. It is set for the next tick before it fires, and it may fire late. */
-const times = [];
-const sendAt = Reflect.get(CronTime.prototype, 'sendAt');
-CronTime.prototype.sendAt = function (...args) {
-  const time = sendAt.apply(this, args);
-  if (Number(time) !== times.at(-1)) times.push(Number(time));
-  return time;
-};
-
 class Work {
   constructor(leadership, crons) {
     Object.assign(this, { leadership, crons });
   }
 
   async tick() {
-    // A `@Cron()` gets no tick. The last release follows Nest's timer. A later one names the tick in the status, unless the run is stray.
+    // A `@Cron()` gets no tick. The status names it, unless the run is stray.
     const job = this.crons.list().find(({ name }) => name === 'Work.tick');
-    note('tick', FORMER ? times.at(-2) : job.running?.scheduledAt);
+    note('tick', job.running?.scheduledAt);
     if (!hangs) return;
     note('hang');
     await new Promise(() => undefined);
@@ -56,7 +46,7 @@ class Work {
   async poll({ signal }) {
     note('begin');
     try {
-      while (FORMER || ++polls !== POLLS) {
+      while (++polls !== POLLS) {
         await setTimeout(POLL_MS, undefined, { signal });
         note('poll');
       }

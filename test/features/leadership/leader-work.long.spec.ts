@@ -6,7 +6,12 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { describePostgres, PostgresServer, urlOf } from '../../integration/engines/postgres-server.js';
+import {
+  describePostgres,
+  PostgresServer,
+  startPgBouncer,
+  urlOf,
+} from '../../integration/engines/postgres-server.js';
 import { describeRedis, startRedis } from '../../integration/engines/redis-server.js';
 import { forkNodes } from '../../support/fork-nodes.js';
 import { freePort } from '../../support/free-port.js';
@@ -25,7 +30,7 @@ const AROUND_MS = 6_000;
 const PATIENCE_MS = 120_000;
 const STORY_MS = 900_000;
 
-type Backend = 'mesh' | 'PostgreSQL' | 'Redis';
+type Backend = 'mesh' | 'PostgreSQL' | 'PgBouncer' | 'Redis';
 type Release = 'old' | 'new';
 
 interface Line {
@@ -51,7 +56,10 @@ async function startBackend(backend: Backend): Promise<Record<string, string>> {
     };
   const server = await (backend === 'Redis' ? startRedis() : PostgresServer.start());
   closing.push(() => server.close());
-  return { CLUSTER_ENGINE: backend === 'Redis' ? `redis://127.0.0.1:${server.port}` : urlOf(server.port) };
+  if (backend === 'Redis') return { CLUSTER_ENGINE: `redis://127.0.0.1:${server.port}` };
+  const pooler = backend === 'PgBouncer' ? await startPgBouncer(server.port) : undefined;
+  closing.push(() => pooler?.close());
+  return { CLUSTER_ENGINE: urlOf((pooler ?? server).port) };
 }
 
 class Fleet {
@@ -81,7 +89,7 @@ class Fleet {
 
   async start(release: Release): Promise<void> {
     const name = `${release}-${++this.starts}`;
-    const env = { ...this.env, JOURNAL: this.journal, FORMER: release === 'old' ? '1' : '' };
+    const env = { ...this.env, JOURNAL: this.journal };
     const [node] = (await forkNodes(this.programs[release], [name], env)) as [StoreDriver];
     closing.push(() => node.end());
     await until(`${name} is ready`, () => node.ask('isReady'), PATIENCE_MS);
@@ -237,7 +245,11 @@ async function playStory(backend: Backend): Promise<void> {
 describe('leader-only work', () => {
   it.each(['mesh'] as const)('is neither skipped nor doubled on %s', playStory, STORY_MS);
   describePostgres('with a database', () =>
-    it.each(['PostgreSQL'] as const)('is neither skipped nor doubled on %s', playStory, STORY_MS),
+    it.each(['PostgreSQL', 'PgBouncer'] as const)(
+      'is neither skipped nor doubled on %s',
+      playStory,
+      STORY_MS,
+    ),
   );
   describeRedis('with a server', () =>
     it.each(['Redis'] as const)('is neither skipped nor doubled on %s', playStory, STORY_MS),
