@@ -77,6 +77,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   Reference: [
     ['Options', 'reference/options'],
     ['Rules of jobs', 'reference/jobs'],
+    ['Rules of leader-only timers', 'reference/timers'],
     ['Rules of the store', 'reference/store'],
     ['Guarantees', 'reference/guarantees'],
     ['Errors and warnings', 'reference/errors'],
