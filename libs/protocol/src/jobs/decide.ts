@@ -64,7 +64,11 @@ export function decide(
   }
   if (record.upTo > now + AHEAD_MS[record.askedAt === null ? 'usual' : 'asked'])
     return write({ ...record, plan: textOf(plan), upTo: now });
-  if (!hasPlan(record, plan) || record.disabledAt !== undefined) return write(withNewPlan(plan, record, now));
+  if (!hasPlan(record, plan) || record.disabledAt !== undefined) {
+    // The new times must not take over a tick that is to be skipped.
+    const upTo = Math.max(record.upTo, Math.min(plan.skipsUntil ?? -Infinity, now));
+    return write(withNewPlan(plan, { ...record, upTo }, now));
+  }
   if (record.unreported !== undefined) return reportTicks(record);
   const step = { plan, record, now, by, reachedAt: Math.min(waitedSince, now) };
   const state = recordStateOf(record, plan.isHeld);

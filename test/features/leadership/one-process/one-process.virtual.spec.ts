@@ -11,6 +11,10 @@ it.each([1, 11, 21, 31])('the ten programs from seed %i differ only by the named
   expect(await comparePrograms(from, 10, packages)).toEqual([]);
 });
 
+it('setTime() during a run with waitForCompletion does not bring back a tick that the run has skipped', async () => {
+  expect(await comparePrograms(40_067, 1, packages)).toEqual([]);
+});
+
 it('the manual has exactly those rules', () => {
   const page = readFileSync(join(__dirname, '../../../../docs/reference/timers.md'), 'utf8');
   const section = page.slice(page.indexOf('## Differences from one process'));
