@@ -10,9 +10,9 @@ describe('the filters of the jobs view', () => {
   });
 
   it.each([
-    ['all are counted', 5_000, false, '5002 31 7 0 1 4900 5 0'],
-    ['some are counted', 50_000, false, '50002 31 7+ 0 2 4900+ 5+ 0'],
-    ['some are counted, and their handler is paused', 50_000, true, '50002 31 7+ 0 2 4900+ 49969+ 0'],
+    ['all are counted', 5_000, false, '5002 31 7 0 1 4900 5 0 0'],
+    ['some are counted', 50_000, false, '50002 31 7+ 0 2 4900+ 5+ 0 0'],
+    ['some are counted, and their handler is paused', 50_000, true, '50002 31 7+ 0 2 4900+ 49969+ 0 0'],
   ])('each have a number of jobs and schedules if %s', (_, total, isPaused, expected) => {
     const jobs = [{ state: 'failed' }, { state: 'paused' }] as CronResponse[];
     const mail = { nodes: ['a'], schedules: total, running: 2, failing: 30, isPaused };
