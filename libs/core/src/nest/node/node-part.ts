@@ -26,6 +26,8 @@ export interface ReservedStore {
   readonly isReady: boolean;
   /** The era of this node's copy, if the engine reports one. It changes whenever writes may have been lost. */
   readonly era: string | undefined;
+  /** This node's copy has all changes up to this revision. Undefined while a list replaces the copy. */
+  readonly revision: number | undefined;
   /** Throws unless this node may write now. */
   checkWriter(): void;
   /** `task` completes the warning "this node cannot". */

@@ -302,6 +302,11 @@ export class MirrorStore implements StoreProvider {
     return this.running?.feed.era;
   }
 
+  get revision(): number | undefined {
+    const revision = this.running?.feed.revision ?? 0;
+    return this.isAt(revision) ? revision : undefined;
+  }
+
   isAt(revision: number): boolean {
     return this.running?.feed.isAt(revision) ?? false;
   }
