@@ -2,7 +2,11 @@
 import { Injectable, type Type } from '@nestjs/common';
 import { EventEmitter2, EventEmitterModule, OnEvent } from '@nestjs/event-emitter';
 import {
+  ClusterBus,
+  ClusterEvents,
+  LEADER,
   LeaderOnly,
+  OnClusterMessage,
   OnCronFailed,
   OnElectionAcquired,
   OnLeadershipLost,
@@ -45,6 +49,11 @@ it.each([
     '@OnEvent()',
     () => define('send', OnEvent('paid'), LeaderOnly()),
     /Service.send.*forward: true.*otherwise: 'skip'/,
+  ],
+  [
+    '@OnClusterMessage()',
+    () => define('mail', OnClusterMessage('paid'), LeaderOnly()),
+    /Service.mail.*request\(LEADER\).*otherwise: 'throw'.*otherwise: 'skip'/,
   ],
   ['onModuleInit', () => define('onModuleInit', LeaderOnly({ otherwise: 'skip' })), /@OnLeadershipAcquired/],
   [
@@ -98,3 +107,22 @@ it('rejects a direct call of a listener on a follower', async () => {
     code: 'CLUSTER_NOT_LEADER',
   });
 });
+
+it.each([
+  ['skip', 0],
+  ['throw', 2],
+] as const)(
+  "runs a handler of messages with otherwise: '%s' on the leader, and reports %i refusals",
+  async (otherwise, count) => {
+    const { nodes } = await start(define('mail', OnClusterMessage('paid'), LeaderOnly({ otherwise })));
+    const errors: unknown[] = [];
+    for (const node of nodes)
+      node.get(ClusterEvents).subscribe('handlerFailed', ({ error }) => errors.push(error));
+    const bus = nodes[0]!.get(ClusterBus);
+    bus.publish('paid', 1);
+    await cluster!.finish(bus.request(LEADER, 'paid', 2));
+    await cluster!.advance(100);
+    expect(calls).toHaveLength(2);
+    expect(errors).toMatchObject(Array.from({ length: count }, () => ({ code: 'CLUSTER_NOT_LEADER' })));
+  },
+);

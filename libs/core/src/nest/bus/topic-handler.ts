@@ -49,7 +49,8 @@ export function topicHandler(
       events?.emitFailure(error, 'message', label, received.topic);
     },
     failedRequest: (received, error) => {
-      if (isFailure(received, error) && !(error instanceof RequestRefusal) && !isHousekeeping(topic))
+      const isRefusal = error instanceof RequestRefusal || codeOf(error) === 'CLUSTER_NOT_LEADER';
+      if (isFailure(received, error) && !isRefusal && !isHousekeeping(topic))
         events?.emitFailure(error, 'request', label, received.topic);
     },
     overflowed: ({ name }, waiting) =>
@@ -60,9 +61,7 @@ export function topicHandler(
 }
 
 function isFailure(received: Received, error: unknown): boolean {
-  if (received.isAborted && isAbortOf(received.signal, error)) return false;
-  // A `@LeaderOnly()` method on another node than the leader, which received the message, too.
-  return codeOf(error) !== 'CLUSTER_NOT_LEADER';
+  return !(received.isAborted && isAbortOf(received.signal, error));
 }
 
 /** A stream is sent from here, so that all of it is within the span and the leader work. */

@@ -42,6 +42,8 @@ function findProblem(name: PropertyKey, method: object, awaitsLeader: boolean): 
   if (otherwiseOf(method) !== undefined) return undefined;
   if (isLocalListener(method) && !hasSubscription(method, 'forward'))
     return `has @OnEvent() and @LeaderOnly(), so the events of the other nodes would be lost. If one node emits each event, pass { forward: true } to @LeaderOnly(). If every node emits it, pass { otherwise: 'skip' }`;
+  if (hasSubscription(method, 'message') && !hasSubscription(method, 'forward'))
+    return `has @OnClusterMessage() and @LeaderOnly(), so a message that is published between two leaders would be lost. Send it with request(LEADER), which waits for a leader, and pass { otherwise: 'throw' } to @LeaderOnly(). If messages may be lost, pass { otherwise: 'skip' }`;
   const own = subscriptionsOf(method).find((each) => isOwnEvent(each.type) && !beginsOwnTerm(each, method));
   if (own?.type.endsWith('Lost'))
     return 'has @LeaderOnly(), but its node no longer leads when it gets that event. Remove @LeaderOnly()';
