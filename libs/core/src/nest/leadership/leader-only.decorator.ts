@@ -48,7 +48,7 @@ type Method = (this: object, ...args: unknown[]) => unknown;
  * with that code. `{ otherwise: 'skip' }` skips such a call, and `{ forward: true }` sends it to the leader.
  *
  * With `@Cron()`, each tick starts once, also if the leader changes at that time. A listener of the store, of nodes or of groups
- * also gets the changes between two leaders. `@OnEvent()` needs `forward` or `otherwise`.
+ * also gets the changes between two leaders. `@OnEvent()` and `@OnClusterMessage()` need `forward` or `otherwise`.
  *
  * Works with Nest's decorators in either order, and keeps
  * name, `this`, arguments, result and metadata. The lease is not released before the method's promise

@@ -18,7 +18,8 @@ export interface LeaderOnlyOptions {
    * the transport: a `ClusterError`, an HTTP 503, a GraphQL error, an `RpcException` or a `WsException`.
    * `skip`: returns `undefined`. Routes and GraphQL fields always fail.
    *
-   * Default: the leader runs a call of a timer's method, and any other call throws. `@OnEvent()` has no default.
+   * Default: the leader runs a call of a timer's method, and any other call throws. `@OnEvent()` and `@OnClusterMessage()` have no
+   * default.
    */
   readonly otherwise?: 'skip' | 'throw';
   /**
