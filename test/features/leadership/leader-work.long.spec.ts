@@ -6,18 +6,13 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import {
-  describePostgres,
-  PostgresServer,
-  startPgBouncer,
-  urlOf,
-} from '../../integration/engines/postgres-server.js';
-import { describeRedis, startRedis } from '../../integration/engines/redis-server.js';
+import { describePostgres } from '../../integration/engines/postgres-server.js';
+import { describeRedis } from '../../integration/engines/redis-server.js';
 import { forkNodes } from '../../support/fork-nodes.js';
-import { freePort } from '../../support/free-port.js';
 import { LAST_RELEASE, programOfRelease } from '../../support/release.js';
 import type { StoreDriver } from '../../support/store-driver.js';
 import { until } from '../../support/until.js';
+import { closing, startBackend, type Backend } from './real-backends.fixture.js';
 
 const PROGRAM = 'leader-work-node.mjs';
 const SECOND_MS = 1_000;
@@ -30,7 +25,6 @@ const AROUND_MS = 6_000;
 const PATIENCE_MS = 120_000;
 const STORY_MS = 900_000;
 
-type Backend = 'mesh' | 'PostgreSQL' | 'PgBouncer' | 'Redis';
 type Release = 'old' | 'new';
 
 interface Line {
@@ -39,27 +33,6 @@ interface Line {
   readonly deed: 'open' | 'tick' | 'hang' | 'merged' | 'skipped' | 'interrupted' | 'begin' | 'poll' | 'end' | 'ship' | 'killed' | 'log';
   readonly value?: number | string;
   readonly at: number;
-}
-
-const closing: (() => unknown)[] = [];
-afterEach(async () => {
-  for (const close of closing.splice(0).reverse()) await close();
-});
-
-async function startBackend(backend: Backend): Promise<Record<string, string>> {
-  if (backend === 'mesh')
-    return {
-      CLUSTER_STRATEGY: 'gossip',
-      CLUSTER_GOSSIP_PORT: String(await freePort()),
-      CLUSTER_SIZE: '3',
-      CLUSTER_SECRET: 'ab'.repeat(16),
-    };
-  const server = await (backend === 'Redis' ? startRedis() : PostgresServer.start());
-  closing.push(() => server.close());
-  if (backend === 'Redis') return { CLUSTER_ENGINE: `redis://127.0.0.1:${server.port}` };
-  const pooler = backend === 'PgBouncer' ? await startPgBouncer(server.port) : undefined;
-  closing.push(() => pooler?.close());
-  return { CLUSTER_ENGINE: urlOf((pooler ?? server).port) };
 }
 
 class Fleet {

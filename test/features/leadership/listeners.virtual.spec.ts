@@ -128,6 +128,9 @@ describe.each(BACKENDS)('L11: a leader-only listener on the %s', (backend) => {
     callMs = 0;
     await cluster.eventually('the new node leads', () => late.isLeader);
     await cluster.advance(3_000);
+    expect(seen.toSorted()).toEqual(listOrders(1, 5));
+    // Nobody can tell whether the call of the first one has ended its leader (L19).
+    await cluster.advance(20_000);
     expect(seen.toSorted()).toEqual(listOrders(0, 5));
   });
 

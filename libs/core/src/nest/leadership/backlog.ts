@@ -11,6 +11,8 @@ import { WAITING_MAX } from '../events/overflow.js';
 const REMEMBERED_MAX = 50_000;
 /** Most receipts of one subject that wait for their events. */
 const EARLY_MAX = 64;
+/** Values of this size wait in their order. Beyond that, only the latest event of each subject waits. */
+export const BYTES_MAX = 16 * 1_024 * 1_024;
 
 export interface Change<Event> {
   /** What has changed, such as a key or a node. */
@@ -18,6 +20,8 @@ export interface Change<Event> {
   /** All nodes give the same change the same version. */
   readonly version: string;
   readonly event: Event;
+  /** The value of the store that the event keeps in memory. */
+  readonly value?: { readonly byteLength: number } | undefined;
 }
 
 /** The subjects whose changes this node has followed, each with the receipts that have overtaken their events. */
@@ -26,11 +30,13 @@ type Memory = Map<string, readonly string[]>;
 const NONE: readonly string[] = [];
 
 export class Backlog<Entry extends Change<unknown>> {
+  /** The size of the values of all events. */
+  bytes = 0;
   private readonly queue = new Set<Entry>();
   /** A new iterator would pass all deleted places of the set again. */
   private cursor = this.queue.values();
   private readonly bySubject = new Map<string, Entry[]>();
-  private running: Entry | undefined;
+  private readonly taken = new Set<Entry>();
   private recent: Memory = new Map();
   private older: Memory = new Map();
 
@@ -47,13 +53,30 @@ export class Backlog<Entry extends Change<unknown>> {
     return this.bySubject.has(subject);
   }
 
+  count(subject: string): number {
+    return this.bySubject.get(subject)?.length ?? 0;
+  }
+
+  find(subject: string, version: string): Entry | undefined {
+    return this.bySubject.get(subject)?.find((each) => each.version === version);
+  }
+
+  findLatest(subject: string): Entry | undefined {
+    return this.bySubject.get(subject)?.at(-1);
+  }
+
+  hasTaken(subject: string): boolean {
+    return this.bySubject.get(subject)?.some((each) => this.taken.has(each)) ?? false;
+  }
+
   includes(entry: Entry): boolean {
     return this.queue.has(entry);
   }
 
-  /** Whether this node has followed the subject, so that no other node can know of a change that it lacks. */
-  hasFollowed(subject: string): boolean {
-    return this.recall(subject) !== undefined;
+  /** Whether this node knows what has become of this change. The receipt of a change that it has never seen says nothing about another. */
+  hasFollowed(subject: string, version: string): boolean {
+    const early = this.recall(subject);
+    return early !== undefined && (early.length === 0 || early.includes(version));
   }
 
   /** Returns false if the backlog was full, so that this event has replaced an earlier one of its subject. */
@@ -68,25 +91,32 @@ export class Backlog<Entry extends Change<unknown>> {
     }
     const entries = this.bySubject.get(subject) ?? [];
     const last = entries.at(-1);
-    const replaces = this.queue.size >= WAITING_MAX && last !== undefined && last !== this.running;
-    if (replaces) this.queue.delete(entries.pop() ?? last);
+    const isFull = this.queue.size >= WAITING_MAX || this.bytes >= BYTES_MAX;
+    const replaces = isFull && last !== undefined && !this.taken.has(last);
+    if (replaces) this.remove(entries.pop() ?? last);
     entries.push(entry);
     this.bySubject.set(subject, entries);
     this.queue.add(entry);
+    this.bytes += entry.value?.byteLength ?? 0;
     return !replaces;
   }
 
-  /** Returns the oldest event. It stays in the backlog until `finish`. */
-  take(): Entry | undefined {
-    this.running = this.findOldest();
-    // The listener now learns an older state than such a receipt stands for, so the later events must follow again.
-    if (this.running) this.remember(this.running.subject, NONE);
-    return this.running;
+  /** Returns the oldest event that is not taken, and whose subject need not wait. It stays in the backlog until `finish`. */
+  take(mustWait: (subject: string) => boolean = () => false): Entry | undefined {
+    for (let { value } = this.cursor.next(); value !== undefined; { value } = this.cursor.next()) {
+      if (mustWait(value.subject)) continue;
+      // The listener now learns an older state than such a receipt stands for, so the later events must follow again.
+      this.remember(value.subject, NONE);
+      this.taken.add(value);
+      return value;
+    }
+    if (this.taken.size === 0) this.release();
+    return undefined;
   }
 
-  /** The taken event is not finished, and is the next one again. */
+  /** The taken events are not finished, and are the next ones again. */
   release(): void {
-    this.running = undefined;
+    this.taken.clear();
     this.cursor = this.queue.values();
   }
 
@@ -107,24 +137,27 @@ export class Backlog<Entry extends Change<unknown>> {
     this.dropFirst(subject, Infinity);
   }
 
+  keepLatest(subject: string): void {
+    this.dropFirst(subject, this.count(subject) - 1);
+  }
+
   /** Forgets what has not changed since the last call. A receipt whose event never came must not end a later event that is alike. */
   age(): void {
     [this.older, this.recent] = [this.recent, new Map<string, readonly string[]>()];
   }
 
-  private findOldest(): Entry | undefined {
-    const { value } = this.cursor.next();
-    if (value !== undefined) return value;
-    this.cursor = this.queue.values();
-    return this.cursor.next().value;
+  private remove(entry: Entry): void {
+    this.queue.delete(entry);
+    this.taken.delete(entry);
+    this.bytes -= entry.value?.byteLength ?? 0;
   }
 
   private dropFirst(subject: string, count: number): void {
     const entries = this.bySubject.get(subject) ?? [];
-    for (const entry of entries.splice(0, count)) this.queue.delete(entry);
+    for (const entry of entries.splice(0, count)) this.remove(entry);
     if (entries.length === 0) this.bySubject.delete(subject);
     // An idle iterator keeps each former table of the set alive.
-    if (this.running === undefined) this.release();
+    if (this.taken.size === 0) this.cursor = this.queue.values();
   }
 
   private recall(subject: string): readonly string[] | undefined {

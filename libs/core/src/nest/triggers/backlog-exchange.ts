@@ -1,27 +1,33 @@
 /**
  * Keeps the backlogs of one listener on all nodes in step (L11). The leader publishes _receipts_. A node _offers_ the events that get
- * none, because the leader may have started after them, and a node that stops offers all its events to all others.
+ * none, because the leader may have started after them.
  */
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { LeaderOffers } from '../elections/leader-offers.js';
-import type { ClusterEvent } from '../events/cluster-event.js';
 import type { Backlog, Change } from '../leadership/backlog.js';
 import type { LocalNode } from '../node/local-node.js';
-import type { SentEvent, Subjects } from './subjects.js';
+import { includesCall, type Call } from './attempt-record.js';
+import { keyOfSubject, type EventChange, type SentEvent, type Subjects } from './subjects.js';
 
 /** Receipts are gathered for so long, in milliseconds. A crash repeats their events. */
 const GATHER_MS = 20;
 /** Most receipts or offers in one message. */
 const PAGE = 128;
+/** A page of offers ends when its values have this size. */
+const PAGE_BYTES = 262_144;
+/** So many of the latest receipts are kept. A leader names fewer calls at once. */
+const KEPT_RECEIPTS = 1_024;
 /** Longest wait for the answer of a node, in milliseconds. */
-const ANSWER_MS = 1_000;
+export const ANSWER_MS = 1_000;
 /** Two nodes see a change within this time of each other, unless one is cut off. In milliseconds. */
 const LAG_MS = 10_000;
 /** An event that the leader has too is offered again after this time, in case its receipt is lost. In milliseconds. */
 const AGAIN_MS = 30_000;
 
-export interface Entry extends Change<ClusterEvent> {
+export interface Entry extends EventChange {
+  /** The monotonic time at which this node got it. */
+  readonly addedAt: number;
   /** The monotonic time at which this node got it, or the node that has offered it. */
   readonly seenAt: number;
   /** The monotonic time from which it is offered. */
@@ -30,17 +36,19 @@ export interface Entry extends Change<ClusterEvent> {
 
 interface Receipts {
   readonly token: number;
-  readonly changes: readonly (readonly [subject: string, version: string])[];
+  readonly changes: readonly Call[];
+  /** Those of subjects with further events. A node of 0.9.0 must not get them, because it would take those for finished too. */
+  readonly steps?: readonly Call[];
 }
 
-interface Offer extends Change<SentEvent> {
+interface Offer extends Omit<Change<SentEvent>, 'value'> {
   /** The version that the subject has on the sender. */
   readonly current: string;
   readonly ageMs: number;
 }
 
 /** `unsure`: one of the two nodes lags. */
-type Verdict = 'kept' | 'finished' | 'unsure';
+export type Verdict = 'kept' | 'finished' | 'unsure';
 
 export interface ExchangeParts {
   readonly bus: ClusterBus;
@@ -48,32 +56,49 @@ export interface ExchangeParts {
   readonly offers: LeaderOffers;
   readonly node: LocalNode;
   readonly runtime: Runtime;
+  readonly bodyBytesMax: number;
+}
+
+export interface ExchangeOwner {
+  readonly election: { readonly holdsWork: boolean };
   /** The monotonic time since which this node has seen all changes. Undefined while it copies the store. */
-  readonly findWatchStart: () => number | undefined;
+  findWatchStart(): number | undefined;
+  /** Returns false if no decorator selects the event. */
+  adopt(change: EventChange, seenAt: number): boolean;
+  /** An offered write has come without a value, and its key is gone. */
+  noteLoss(): void;
 }
 
 export class BacklogExchange {
   /** The latest term that this node knows. The receipts of an earlier one may contradict what has been handled since. */
   token = 0;
-  private readonly topics: { readonly receipts: string; readonly offers: string };
+  private readonly topics: Readonly<Record<'receipts' | 'offers' | 'position', string>>;
   private readonly ends: (() => void)[];
-  private unsent: Receipts['changes'][number][] = [];
+  private endOffers: (() => void) | undefined;
+  private unsent: Call[] = [];
+  private readonly latestReceipts: Call[] = [];
   private hasPublished = false;
   private gathering: Cancel | undefined;
+  private enteredAt = -Infinity;
 
   constructor(
     name: string,
     private readonly backlog: Backlog<Entry>,
-    private readonly election: { readonly holdsWork: boolean },
     private readonly parts: ExchangeParts,
-    private readonly adopt: (change: Change<ClusterEvent>, seenAt: number) => boolean,
+    private readonly owner: ExchangeOwner,
   ) {
     const { bus } = parts;
-    this.topics = { receipts: `nest-cluster:receipts:${name}`, offers: `nest-cluster:offers:${name}` };
+    this.topics = {
+      receipts: `nest-cluster:receipts:${name}`,
+      offers: `nest-cluster:offers:${name}`,
+      position: `nest-cluster:position:${name}`,
+    };
     this.ends = [
+      // It only says that this node keeps the position.
+      bus.handle(this.topics.position, () => undefined),
       bus.handle(this.topics.receipts, ({ body }) => this.takeReceipts(body as Receipts)),
-      bus.handle(this.topics.offers, ({ body }) => (body as Offer[]).map((offer) => this.judgeOffer(offer))),
     ];
+    this.takeOffers();
   }
 
   /** Another node has this listener. */
@@ -85,7 +110,39 @@ export class BacklogExchange {
     return this.listPeers().includes(name);
   }
 
+  /** A node of 0.9.0 has this listener, and finishes events without moving the position. */
+  get hasFormerPeer(): boolean {
+    return this.listPeers().some((name) => !this.parts.bus.handlersOf(this.topics.position).includes(name));
+  }
+
+  listPeers(): readonly string[] {
+    const { bus, node } = this.parts;
+    if (!node.running?.data.isMember) return [];
+    const self = node.running.plane.view().self.name;
+    return bus.handlersOf(this.topics.offers).filter((name) => name !== self);
+  }
+
+  /** This node has been outside of the cluster, so it has followed no subject. */
+  enterAgain(): void {
+    this.enteredAt = this.parts.runtime.mono();
+    this.backlog.age();
+    this.backlog.age();
+    this.takeOffers();
+  }
+
+  /** A node that hands its own events over could not pass on further ones. */
+  refuseOffers(): void {
+    this.endOffers?.();
+    this.endOffers = undefined;
+  }
+
+  /** Whether this change is among the latest that a leader has finished. */
+  hasReceipt(call: Call): boolean {
+    return includesCall(this.latestReceipts, call) && !this.backlog.find(...call);
+  }
+
   addReceipt({ subject, version }: Entry): void {
+    this.keepReceipt([subject, version]);
     if (this.unsent.push([subject, version]) >= PAGE) this.publishReceipts();
     else this.gathering ??= this.parts.runtime.background(GATHER_MS, () => this.publishReceipts());
   }
@@ -109,34 +166,57 @@ export class BacklogExchange {
     const now = this.parts.runtime.mono();
     const due = [...backlog.listLatest()].filter(({ offerAt }) => offersAll || offerAt <= now);
     for (const entry of due) entry.offerAt = now;
-    await this.sendOffers(leader, due, Infinity, (entry, verdict) => {
+    await this.sendOffers(leader, due, undefined, (entry, verdict) => {
       if (verdict === 'finished') backlog.finish(entry);
       if (verdict === 'kept') entry.offerAt = now + AGAIN_MS;
     });
   }
 
-  async offerToAll(timeoutMs: number): Promise<void> {
-    const deadline = this.parts.runtime.mono() + Math.max(timeoutMs, ANSWER_MS);
-    const entries = [...this.backlog.listLatest()];
-    await Promise.all(this.listPeers().map((peer) => this.sendOffers(peer, entries, deadline)));
+  /**
+   * Ends at the first page without an answer. The events stay in the backlog then. A node that stops has a `deadline`, and waits until
+   * then for each answer.
+   */
+  async sendOffers(
+    peer: string,
+    entries: readonly Entry[],
+    deadline: number | undefined,
+    judged: (entry: Entry, verdict: Verdict | undefined) => void,
+  ): Promise<void> {
+    const { bus, runtime } = this.parts;
+    for (const page of this.listPages(entries, peer, deadline !== undefined)) {
+      const timeoutMs = deadline === undefined ? ANSWER_MS : Math.ceil(deadline - runtime.mono());
+      if (timeoutMs <= 0) return;
+      const verdicts: unknown = await bus
+        .request(peer, this.topics.offers, [...page.values()], { timeoutMs })
+        .catch(() => undefined);
+      if (!Array.isArray(verdicts)) return;
+      [...page.keys()].forEach((entry, at) => judged(entry, verdicts[at] as Verdict | undefined));
+    }
   }
 
   close(): void {
     this.gathering?.();
+    this.refuseOffers();
     for (const end of this.ends) end();
   }
 
-  private listPeers(): readonly string[] {
-    const { bus, node } = this.parts;
-    if (!node.running?.data.isMember) return [];
-    const self = node.running.plane.view().self.name;
-    return bus.handlersOf(this.topics.offers).filter((name) => name !== self);
+  private takeOffers(): void {
+    this.endOffers ??= this.parts.bus.handle(this.topics.offers, ({ body }) =>
+      (body as Offer[]).map((offer) => this.judgeOffer(offer)),
+    );
+  }
+
+  private keepReceipt(call: Call): void {
+    if (this.latestReceipts.push(call) > 2 * KEPT_RECEIPTS) this.latestReceipts.splice(0, KEPT_RECEIPTS);
   }
 
   private takeUnsent(): Receipts {
     this.gathering?.();
     this.gathering = undefined;
-    return { token: this.token, changes: this.unsent.splice(0) };
+    const receipts = { token: this.token, changes: [] as Call[], steps: [] as Call[] };
+    for (const call of this.unsent.splice(0))
+      receipts[this.backlog.has(call[0]) ? 'steps' : 'changes'].push(call);
+    return receipts;
   }
 
   private publishReceipts(): void {
@@ -150,60 +230,61 @@ export class BacklogExchange {
     }
   }
 
-  private takeReceipts({ token, changes }: Receipts): void {
+  private takeReceipts({ token, changes, steps = [] }: Receipts): void {
     if (token < this.token) return;
     this.token = token;
-    for (const [subject, version] of changes)
-      this.backlog.takeReceipt(subject, version, this.parts.subjects.readVersion(subject) === version);
-  }
-
-  /** Ends at the first page without an answer. The events stay in the backlog then. */
-  private async sendOffers(
-    peer: string,
-    entries: readonly Entry[],
-    deadline: number,
-    judged?: (entry: Entry, verdict: Verdict | undefined) => void,
-  ): Promise<void> {
-    const { bus, runtime } = this.parts;
-    for (let start = 0; start < entries.length && runtime.mono() < deadline; start += PAGE) {
-      const page = entries.slice(start, start + PAGE).flatMap((entry) => {
-        const offer = this.backlog.includes(entry) && this.describe(entry, peer);
-        return offer ? [{ entry, offer }] : [];
-      });
-      if (page.length === 0) continue;
-      const verdicts: unknown = await bus
-        .request(
-          peer,
-          this.topics.offers,
-          page.map(({ offer }) => offer),
-          { timeoutMs: ANSWER_MS },
-        )
-        .catch(() => undefined);
-      if (!Array.isArray(verdicts)) return;
-      page.forEach(({ entry }, at) => judged?.(entry, verdicts[at] as Verdict | undefined));
+    // What a node has while it copies the store may change without an event.
+    const isWatching = this.owner.findWatchStart() !== undefined;
+    for (const call of [...steps, ...changes]) {
+      const [subject, version] = call;
+      const isCurrent = isWatching && this.parts.subjects.readVersion(subject) === version;
+      this.backlog.takeReceipt(subject, version, isCurrent);
+      this.keepReceipt(call);
     }
   }
 
-  private describe({ subject, version, event, seenAt }: Entry, peer: string): Offer | undefined {
-    const { subjects, offers, runtime } = this.parts;
-    const sent = subjects.pack(event);
+  /** Each page is made when it is needed, because events finish meanwhile. */
+  private *listPages(entries: readonly Entry[], peer: string, isLast: boolean): Generator<Map<Entry, Offer>> {
+    const bytesMax = Math.min(PAGE_BYTES, this.parts.bodyBytesMax / 4);
+    let [page, bytes] = [new Map<Entry, Offer>(), 0];
+    for (const entry of entries) {
+      const offer = this.backlog.includes(entry) && this.describe(entry, peer, isLast);
+      if (!offer) continue;
+      page.set(entry, offer);
+      bytes += 'value' in offer.event ? (offer.event.value?.length ?? 0) : 0;
+      if (page.size < PAGE && bytes < bytesMax) continue;
+      yield page;
+      [page, bytes] = [new Map<Entry, Offer>(), 0];
+    }
+    if (page.size > 0) yield page;
+  }
+
+  private describe(entry: Entry, peer: string, isLast: boolean): Offer | undefined {
+    const { subject, version, event, value, seenAt } = entry;
+    const { subjects, offers, runtime, bodyBytesMax } = this.parts;
+    const sent = subjects.pack(event, value && value.byteLength <= bodyBytesMax / 2 ? value : undefined);
     // After a cut, this node gets old changes together with the news of a node that has started meanwhile.
-    const isOld = [...offers.listOfferers()].some(
-      ({ node, metAt }) => node.name === peer && seenAt < metAt + LAG_MS && subject.startsWith('k'),
-    );
-    const ageMs = isOld ? Infinity : runtime.mono() - seenAt;
+    const isOld =
+      keyOfSubject(subject) !== undefined &&
+      [...offers.listOfferers()].some(({ node, metAt }) => node.name === peer && seenAt < metAt + LAG_MS);
+    // This node may have seen the change late, and no further offer would mend a wrong guess.
+    const ageMs = isOld || isLast ? Infinity : runtime.mono() - seenAt;
     return sent && { subject, version, event: sent, current: subjects.readVersion(subject), ageMs };
   }
 
   private judgeOffer({ subject, version, event, current, ageMs }: Offer): Verdict {
-    const { subjects, runtime, findWatchStart } = this.parts;
-    const [watchStart, seenAt] = [findWatchStart(), runtime.mono() - ageMs];
-    if (this.backlog.has(subject)) return 'kept';
+    const { backlog, owner } = this;
+    const { subjects, runtime } = this.parts;
+    const [watchStart, seenAt] = [owner.findWatchStart(), runtime.mono() - ageMs];
+    const latest = backlog.findLatest(subject);
+    if (latest && (latest.addedAt >= this.enteredAt || latest.version === version)) return 'kept';
     if (watchStart === undefined || subjects.readVersion(subject) !== current) return 'unsure';
     const wasWatching = seenAt > watchStart + LAG_MS && !subjects.isUnseenEnd(subject, version);
     // A node that holds its work drops the changes that it sees, so it has finished none.
-    if (!this.election.holdsWork && (wasWatching || this.backlog.hasFollowed(subject))) return 'finished';
+    if (!owner.election.holdsWork && (wasWatching || backlog.hasFollowed(subject, version)))
+      return 'finished';
     const built = subjects.unpack(event);
-    return built && this.adopt({ subject, version, event: built }, seenAt) ? 'kept' : 'finished';
+    if (built === undefined) owner.noteLoss();
+    return built && owner.adopt({ subject, version, ...built }, seenAt) ? 'kept' : 'finished';
   }
 }

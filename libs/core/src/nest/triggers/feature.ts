@@ -2,8 +2,10 @@
 import type { Feature } from '../node/node-part.js';
 import { AwaitedRuns } from './awaited-runs.js';
 import { HoldRecord } from './hold-record.js';
+import { ListenerRecords } from './listener-records.js';
 import { Listeners } from './listeners.js';
 import { NestTimers } from './nest-timers.js';
+import { Positions } from './positions.js';
 import { RunRequests } from './run-requests.js';
 import { StartRuns } from './start-runs.js';
 import { Subjects } from './subjects.js';
@@ -16,6 +18,8 @@ export const TRIGGERS: Feature = {
     HoldRecord,
     Tasks,
     Subjects,
+    ListenerRecords,
+    Positions,
     Listeners,
     StartRuns,
     RunRequests,

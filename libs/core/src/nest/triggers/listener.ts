@@ -1,57 +1,108 @@
 /** One leader-only method with all its decorators for events. Each node fills its backlog, and the leader empties it as a task (L11). */
 import { inCleanContext } from '../../ports/clean-context.js';
-import { untilAborted } from '../../ports/abort.js';
 import { inBackground, onGrid, type Cancel } from '../../ports/runtime.js';
 import { endOf, isAbortOf } from '../application-call.js';
+import type { ClusterClock } from '../coordination/cluster-clock.js';
+import type { Offerer } from '../elections/leader-offers.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { EventHandler } from '../events/handler.explorer.js';
-import { Overflow, type Standing } from '../events/overflow.js';
-import { Backlog, type Change } from '../leadership/backlog.js';
+import { Backlog } from '../leadership/backlog.js';
 import { watchSignalUse } from '../leadership/current-work.js';
 import { electionNameOf, mayWork } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import type { TermEvent } from '../leadership/task.js';
 import { LoopBudget } from '../loop-budget.js';
+import type { StoreAccess } from '../store/store-access.js';
 import { TextLogger } from '../text-logger.js';
-import { BacklogExchange, type Entry, type ExchangeParts } from './backlog-exchange.js';
+import { holdsWithin, settlesWithin } from '../with-timeout.js';
+import { Attempts } from './attempts.js';
+import { ANSWER_MS, BacklogExchange, type Entry, type ExchangeParts } from './backlog-exchange.js';
+import { BacklogHandover } from './backlog-handover.js';
+import { BacklogLimit } from './backlog-limit.js';
+import { BacklogLosses } from './backlog-losses.js';
+import { ListenerTerm } from './listener-term.js';
+import { Position } from './position.js';
+import type { Positions } from './positions.js';
 import { isOwnEvent } from './refusals.js';
-import { holdsWithin } from '../with-timeout.js';
-import { GONE, THERE, type SharedChange } from './subjects.js';
+import { LOCAL, THERE, type EventChange, type SharedChange } from './subjects.js';
 
 /** An event without a receipt is offered to the leader after about this time, in milliseconds. */
 const OFFER_MS = 1_000;
 /** A backlog remembers a subject for at least so long, in milliseconds. */
 const AGE_MS = 30_000;
-/** The version of an event that describes the view of one node, and gets no receipt. */
-const LOCAL = '';
+/** A leader that does not catch up reports what it has skipped at this interval, in milliseconds. */
+const REPORT_MS = 60_000;
+
+export interface ListenerParts extends ExchangeParts {
+  readonly events: ClusterEvents;
+  readonly positions: Positions;
+  readonly clock: ClusterClock;
+  readonly store: StoreAccess;
+}
 
 export class Listener {
   readonly handlers: EventHandler[] = [];
   private readonly backlog = new Backlog<Entry>();
   private readonly exchange: BacklogExchange;
-  private readonly overflow = new Overflow();
+  private readonly limit: BacklogLimit;
+  private readonly losses: BacklogLosses;
+  private readonly position: Position;
+  private readonly attempts: Attempts;
   private readonly turn: LoopBudget;
   /** The subjects of the events that describe only the view of this node. */
   private readonly views = new Set<string>();
-  private wake: (() => void) | undefined;
+  private term: ListenerTerm | undefined;
+  private handover: BacklogHandover | undefined;
   private reviews: Cancel | undefined;
+  /** The monotonic time since which this listener has got each change of the store. */
+  private copiedAt: number | undefined;
   private agedAt = 0;
   private offeredToken = 0;
   private isOffering = false;
-  private hasOverflowed = false;
+  /** The monotonic time of the last report of an overflow. Undefined once the backlog has been empty. */
+  private overflowedAt: number | undefined;
+  /** A leader has had this method under this name, so no other method has its events. */
+  private wasServed = false;
+  private hasMetFormer = false;
 
   constructor(
     name: string,
     private readonly label: string,
     readonly election: Leadership,
-    private readonly events: ClusterEvents,
-    private readonly parts: ExchangeParts,
+    private readonly parts: ListenerParts,
   ) {
-    this.turn = new LoopBudget(parts.runtime);
-    this.exchange = new BacklogExchange(name, this.backlog, election, parts, (change, seenAt) =>
-      this.add(change, seenAt),
-    );
+    const { backlog } = this;
+    const { runtime, subjects, positions, clock, store } = parts;
+    this.turn = new LoopBudget(runtime);
+    this.limit = new BacklogLimit(backlog, subjects);
+    this.losses = new BacklogLosses(label);
+    this.position = new Position(name, backlog, positions, subjects);
+    this.exchange = new BacklogExchange(name, backlog, parts, {
+      election,
+      findWatchStart: () => (store.isReady ? this.copiedAt : undefined),
+      adopt: (change, seenAt) => this.add(change, seenAt),
+      noteLoss: () => {
+        this.losses.add('gone', 1);
+        this.beginReviews();
+      },
+    });
+    this.attempts = new Attempts(name, positions.records, runtime, {
+      hasReceipt: (call) => this.exchange.hasReceipt(call),
+      readClock: () => clock.now(),
+      takeFinished: (calls) => {
+        for (const entry of calls.flatMap((call) => backlog.find(...call) ?? [])) {
+          backlog.finish(entry);
+          this.exchange.addReceipt(entry);
+        }
+      },
+      review: () => this.term?.wake(),
+    });
+  }
+
+  addHandler(handler: EventHandler): void {
+    this.handlers.push(handler);
+    if (handler.type === 'storeWritten' || handler.type === '*') this.position.patterns.push(handler.pattern);
   }
 
   takeChange(change: SharedChange): void {
@@ -77,33 +128,50 @@ export class Listener {
   }
 
   noteLeader(): void {
+    this.hasMetFormer ||= this.exchange.hasFormerPeer;
     if (!this.hasOtherLeader) return;
-    for (const subject of this.views) this.backlog.drop(subject);
+    this.dropViews();
     void this.review();
   }
 
-  /** Empties the backlog until the term ends. */
-  async lead({ signal, token }: TermEvent): Promise<void> {
-    const { backlog, exchange } = this;
-    exchange.token = token;
-    signal.addEventListener('abort', () => this.wake?.(), { once: true });
-    while (!signal.aborted) {
-      const entry = backlog.take();
-      if (entry === undefined) {
-        this.hasOverflowed = false;
-        await new Promise<void>((resolve) => (this.wake = resolve));
-      } else if (await this.turn.spend(this.handle(entry.event, signal))) {
-        backlog.finish(entry);
-        if (entry.version !== LOCAL) exchange.addReceipt(entry);
-      } else await untilAborted(new Promise(() => undefined), signal);
-    }
-    backlog.release();
-    await exchange.confirmReceipts();
+  /** This node has the store, and its listeners get each further change. */
+  noteCopy(): void {
+    this.copiedAt = this.parts.runtime.mono();
+    this.hasMetFormer ||= this.exchange.hasFormerPeer;
+    this.position.noteCopy();
+    this.term?.keepPosition();
   }
 
-  /** A leader of 0.8.0 has handled this departure. */
-  noteDeparture(incarnation: string): void {
-    this.backlog.takeReceipt(`n${incarnation}`, GONE, false);
+  enterAgain(): void {
+    this.handover = undefined;
+    this.exchange.enterAgain();
+  }
+
+  /** Empties the backlog until the term ends. */
+  async lead(term: TermEvent): Promise<void> {
+    const { backlog, exchange, attempts, position, election } = this;
+    const { clock, runtime, events } = this.parts;
+    exchange.token = term.token;
+    this.wasServed = true;
+    this.term = new ListenerTerm(
+      {
+        backlog,
+        exchange,
+        attempts,
+        position,
+        election,
+        clock,
+        runtime,
+        openPosition: (signal) => this.openPosition(signal),
+        handle: ({ event }, signal) => this.turn.spend(this.handle(event, signal)),
+        reportFailure: (error, { event }) => events.reportFailure(this.label, error, event),
+        restore: (entry) => void this.add(entry),
+      },
+      term,
+    );
+    await this.term.run();
+    this.term = undefined;
+    this.losses.report();
   }
 
   /** The last node has no successor, so it empties its backlog before it stops. */
@@ -113,43 +181,69 @@ export class Listener {
     await holdsWithin(timeoutMs, isDone, this.parts.runtime);
   }
 
-  async handOver(timeoutMs: number): Promise<void> {
-    const { size } = this.backlog;
-    if (size > 0 && !this.exchange.hasPeers)
-      new TextLogger('ClusterEvents').warn(
-        `${this.label} loses ${size} unfinished events, because no other node has that method; start the next node before you stop the last one, or raise shutdownTimeoutMs`,
-      );
-    await this.exchange.offerToAll(timeoutMs);
+  /** The offers begin while the work of this node ends, which may take all the time. */
+  beginHandover(timeoutMs: number): void {
+    const { runtime, store } = this.parts;
+    this.handover = new BacklogHandover(this.backlog, this.exchange, runtime);
+    if (this.exchange.hasPeers && store.isReady && store.isFollowed) this.handover.catchUp(store);
+    void this.handover.offerUntil(runtime.mono() + timeoutMs);
+  }
+
+  async endHandover(timeoutMs: number): Promise<void> {
+    const { handover, exchange, losses } = this;
+    const { runtime, offers } = this.parts;
+    if (handover === undefined) return;
+    const deadline = runtime.mono() + Math.max(timeoutMs, ANSWER_MS);
+    // Another name or release goes on without this position, so a later return must not replay what lies behind it.
+    const isSuperseded =
+      exchange.hasFormerPeer || [...offers.listOfferers()].some((other) => this.isRenamedOn(other));
+    const discarded = isSuperseded && settlesWithin(ANSWER_MS, this.position.discard(), runtime);
+    exchange.refuseOffers();
+    await holdsWithin(timeoutMs - ANSWER_MS, () => !handover.isBehind || !exchange.hasPeers, runtime);
+    this.dropViews();
+    const lost = await handover.offerUntil(deadline);
+    losses.add(exchange.hasPeers ? 'unanswered' : 'alone', lost);
+    if (!this.term) losses.forget('overflow');
+    losses.report();
+    await discarded;
   }
 
   close(): void {
     this.handlers.length = 0;
     this.reviews?.();
     this.exchange.close();
+    this.attempts.close();
   }
 
   private get hasOtherLeader(): boolean {
     return this.election.leader !== null && !this.election.isLastLeader;
   }
 
-  /**
-   * A leader of 0.8.0 handles its events without receipts, and one that has this method under another name sends none for this name. Its
-   * own departure must still reach the next leader.
-   */
-  private isLeftToLeader({ event }: Change<ClusterEvent>): boolean {
-    const { offers } = this.parts;
-    const leader = offers.findOfferer(this.election.leader?.incarnation);
-    if (leader === undefined) return false;
-    if (event.type === 'nodeDown' && (leader.isFormer || event.node.incarnation === leader.node.incarnation))
-      return false;
-    return (
-      leader.isFormer || offers.hasRenamed(leader, this.label, electionNameOf(this.handlers[0]?.method ?? {}))
-    );
+  private dropViews(): void {
+    for (const subject of this.views) this.backlog.drop(subject);
   }
 
-  private judge({ subject, version }: Entry): Standing {
-    if (version.startsWith(GONE)) return 'end';
-    return version !== LOCAL && this.parts.subjects.readVersion(subject) === GONE ? 'outdated' : 'current';
+  private async openPosition(term: AbortSignal): Promise<void> {
+    const { backlog } = this;
+    if (this.copiedAt === undefined || !this.parts.store.isReady) return;
+    this.hasMetFormer ||= this.exchange.hasFormerPeer;
+    await this.position.open(term, !this.hasMetFormer, (change) => {
+      const { subject, version } = change;
+      const isKnown = backlog.find(subject, version) !== undefined || backlog.hasFollowed(subject, version);
+      if (!isKnown && !this.attempts.hasFinished([subject, version])) this.add(change);
+    });
+  }
+
+  /** A leader that has this method under another name sends no receipts for this name. Its own departure must still reach the next leader. */
+  private isLeftToLeader({ event }: EventChange): boolean {
+    const leader = this.parts.offers.findOfferer(this.election.leader?.incarnation);
+    if (leader === undefined) return false;
+    if (event.type === 'nodeDown' && event.node.incarnation === leader.node.incarnation) return false;
+    return this.isRenamedOn(leader);
+  }
+
+  private isRenamedOn(other: Offerer): boolean {
+    return this.parts.offers.hasRenamed(other, this.label, electionNameOf(this.handlers[0]?.method ?? {}));
   }
 
   private selects(event: ClusterEvent): boolean {
@@ -157,35 +251,31 @@ export class Listener {
   }
 
   /** Returns false if no decorator selects the event. */
-  private add({ subject, version, event }: Change<ClusterEvent>, seenAt?: number): boolean {
+  private add({ subject, version, event, value }: EventChange, seenAt?: number): boolean {
     if (!this.selects(event)) return false;
     Object.freeze(event);
-    const { runtime } = this.parts;
-    const now = runtime.mono();
+    const now = this.parts.runtime.mono();
     this.ageBacklog(now);
     const fits = this.backlog.add({
       subject,
       version,
       event,
+      value,
+      addedAt: now,
       seenAt: seenAt ?? now,
       offerAt: now + OFFER_MS,
     });
-    const { backlog } = this;
-    const surplus = this.overflow.findSurplus(
-      backlog.size,
-      () => backlog.listLatest(),
-      (each) => this.judge(each),
-    );
-    for (const entry of surplus) backlog.finish(entry);
-    if (!this.hasOverflowed && (surplus.length > 0 || (!fits && mayWork(this.election)))) {
-      this.hasOverflowed = true;
+    this.position.noteChange(subject);
+    const shed = this.limit.shed();
+    this.losses.add('overflow', shed + Number(!fits));
+    if (this.overflowedAt === undefined && (shed > 0 || (!fits && mayWork(this.election)))) {
+      this.overflowedAt = now;
       new TextLogger('ClusterEvents').error(
         `${this.label} is too slow: ${this.backlog.size} events wait, so it gets only the latest event of each key until it catches up`,
       );
     }
-    this.reviews ??= onGrid(OFFER_MS, () => void this.review(), inBackground(runtime));
-    this.wake?.();
-    this.wake = undefined;
+    this.beginReviews();
+    this.term?.wake();
     return true;
   }
 
@@ -196,22 +286,43 @@ export class Listener {
     this.agedAt = now;
   }
 
+  private beginReviews(): void {
+    this.reviews ??= onGrid(OFFER_MS, () => void this.review(), inBackground(this.parts.runtime));
+  }
+
   private async review(): Promise<void> {
     const { backlog, election } = this;
     const { leader } = election;
+    this.reviewLosses();
     if (backlog.size === 0) {
       this.reviews?.();
       return void (this.reviews = undefined);
     }
     if (leader === null || election.isLastLeader || this.isOffering) return;
-    if (!this.exchange.isPeer(leader.name)) {
-      for (const entry of backlog.listLatest()) if (this.isLeftToLeader(entry)) backlog.finish(entry);
-      return;
-    }
+    if (!this.exchange.isPeer(leader.name)) return this.dropRenamed();
     const isNew = leader.token !== this.offeredToken;
     this.offeredToken = leader.token;
-    this.isOffering = true;
+    this.wasServed = this.isOffering = true;
     await this.exchange.offerToLeader(leader.name, isNew).finally(() => (this.isOffering = false));
+  }
+
+  /** What a follower has skipped is lost only if it leads before its backlog is empty. */
+  private reviewLosses(): void {
+    const { losses, overflowedAt } = this;
+    const [now, isEmpty] = [this.parts.runtime.mono(), this.backlog.size === 0];
+    if (isEmpty && !this.term) losses.forget('overflow');
+    const isDue = this.term !== undefined && (isEmpty || now >= (overflowedAt ?? 0) + REPORT_MS);
+    if (isDue && losses.has('overflow')) this.overflowedAt = now;
+    losses.report(isDue ? undefined : 'overflow');
+    if (isEmpty) this.overflowedAt = undefined;
+  }
+
+  private dropRenamed(): void {
+    const { backlog } = this;
+    const { size } = backlog;
+    for (const entry of backlog.listLatest()) if (this.isLeftToLeader(entry)) backlog.finish(entry);
+    if (this.wasServed) this.losses.add('renamed', size - backlog.size);
+    this.losses.report('overflow');
   }
 
   /** Resolves with false if the term has refused or broken off the call. A call that fails by itself is finished. */
@@ -227,7 +338,7 @@ export class Listener {
       await attempt.result;
       return !(mayStopEarly && term.aborted);
     } catch (error) {
-      if (!isAbortOf(term, error)) this.events.reportFailure(this.label, error, event);
+      if (!isAbortOf(term, error)) this.parts.events.reportFailure(this.label, error, event);
       return !term.aborted;
     }
   }

@@ -1,8 +1,8 @@
 /** Brings the events of this node to the backlogs of the leader-only listeners (L11). */
 import { Inject, Injectable } from '@nestjs/common';
-import { EphemeralEntries } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
+import { ClusterClock } from '../coordination/cluster-clock.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
 import type { ClusterEvents, ListenedType } from '../events/cluster-events.js';
@@ -18,16 +18,16 @@ import {
 } from '../leadership/leader-only.rules.js';
 import { ElectionAcquiredEvent, LeadershipAcquiredEvent } from '../leadership/leadership-event.js';
 import type { Leadership } from '../leadership/leadership.js';
-import { NamedLeadership } from '../leadership/named-leadership.js';
 import type { TermEvent } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ApplicationChange } from '../../ports/store-provider.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
 import { PatternIndex } from '../pattern-index.js';
 import { ChangeReporter } from '../store/change-reporter.js';
 import { StoreAccess } from '../store/store-access.js';
-import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
-import type { ExchangeParts } from './backlog-exchange.js';
-import { Listener } from './listener.js';
+import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { Listener, type ListenerParts } from './listener.js';
+import { Positions } from './positions.js';
 import { isOwnEvent } from './refusals.js';
 import { Subjects, type SharedChange } from './subjects.js';
 import { Tasks } from './tasks.js';
@@ -42,13 +42,13 @@ const LABEL = 'the leader-only listeners';
 
 @Injectable()
 export class Listeners {
-  /** By a name that is the same on all nodes. */
   /** The listeners that follow the store. */
   private readonly byPattern = new PatternIndex<Listener>();
+  /** By a name that is the same on all nodes. */
   private readonly byName = new Map<string, Listener>();
   private readonly followed = new Set<string>();
-  private readonly parts: ExchangeParts;
-  private readyAt: number | undefined;
+  private readonly parts: ListenerParts;
+  private hasCopy = false;
 
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
@@ -62,22 +62,25 @@ export class Listeners {
     @Inject(OWN_BUS) bus: ClusterBus,
     @Inject(LeaderOffers) offers: LeaderOffers,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
-    @Inject(EphemeralEntries) entries: EphemeralEntries,
+    @Inject(Positions) positions: Positions,
+    @Inject(ClusterClock) clock: ClusterClock,
+    @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
-    const findWatchStart = (): number | undefined =>
-      store.isReady ? (this.readyAt ?? runtime.mono()) : undefined;
-    this.parts = { bus, subjects, offers, node, runtime, findWatchStart };
+    const { bodyBytesMax } = options.bus;
+    this.parts = { bus, subjects, offers, node, runtime, bodyBytesMax, events, positions, clock, store };
     // Under a fake, the method itself asks that whether it leads.
     if (offered === leadership) explorer.addRoute((handler) => this.route(handler));
-    events.subscribe('storeReady', () => void (this.readyAt = runtime.mono()), LABEL);
+    events.subscribe('storeReady', () => this.noteCopy(), LABEL);
     for (const type of ['leaderChanged', 'electionChanged'] as const)
       events.subscribe(type, () => this.byName.forEach((listener) => listener.noteLeader()), LABEL);
-    entries.space('departures', { written: ({ key }) => this.noteDeparture(key), deleted: () => undefined });
+    let incarnations = 0;
     node.register('leader-only listeners', {
+      connect: () => incarnations++ > 0 && this.byName.forEach((listener) => listener.enterAgain()),
       drain: (timeoutMs) => Promise.all(Array.from(this.byName.values(), (each) => each.drain(timeoutMs))),
+      handOver: (timeoutMs) => this.byName.forEach((listener) => listener.beginHandover(timeoutMs)),
       settle: (timeoutMs) =>
-        Promise.all(Array.from(this.byName.values(), (each) => each.handOver(timeoutMs))),
+        Promise.all(Array.from(this.byName.values(), (each) => each.endHandover(timeoutMs))),
       closed: () => this.byName.forEach((listener) => listener.close()),
     });
   }
@@ -87,7 +90,7 @@ export class Listeners {
     const isShared = type === '*' || WRITES.includes(type) || PAIRS.some((pair) => pair.includes(type));
     if (!isLeaderOnly(method) || isOwnEvent(type) || (!isShared && otherwiseOf(method))) return undefined;
     const listener = this.findListener(handler);
-    listener.handlers.push(handler);
+    listener.addHandler(handler);
     if (type === '*' || WRITES.includes(type)) this.byPattern.add(handler.pattern, listener);
     if (type === '*' || WRITES.includes(type))
       this.followOnce('store', () => this.changes.followChanges((change) => this.shareWrite(change)));
@@ -103,13 +106,9 @@ export class Listeners {
     return () => undefined;
   }
 
-  /** A leader of 0.8.0 announces the incarnation, and after a space its election. */
-  private noteDeparture(key: string): void {
-    const [incarnation = '', ...words] = key.split(' ');
-    for (const listener of this.byName.values()) {
-      const election = listener.election instanceof NamedLeadership ? listener.election.election : '';
-      if (election === words.join(' ')) listener.noteDeparture(incarnation);
-    }
+  private noteCopy(): void {
+    this.hasCopy = true;
+    for (const listener of this.byName.values()) listener.noteCopy();
   }
 
   private followOnce(source: string, follow: () => unknown): void {
@@ -137,8 +136,9 @@ export class Listeners {
     for (let known = this.byName.get(name); known; known = this.byName.get((name += '+')))
       if (known.handlers[0]?.instance === instance) return known;
     const election = electionOf(method, this.leadership) ?? this.leadership;
-    const listener = new Listener(name.replaceAll('*', '_'), label, election, this.events, this.parts);
+    const listener = new Listener(name.replaceAll('*', '_'), label, election, this.parts);
     this.byName.set(name, listener);
+    if (this.hasCopy) listener.noteCopy();
     this.tasks.connect(
       named === undefined ? 'leadershipAcquired' : 'electionAcquired',
       { label, call: (term) => listener.lead(term) },

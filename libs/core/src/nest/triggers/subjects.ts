@@ -1,7 +1,7 @@
 /** Names the changes of the store, of nodes and of groups in the same way on every node, so that a backlog can pass between nodes. */
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority, hashText, isUp, type DownReason, type NodeInfo } from '@nest-cluster/protocol';
-import { StoreValue } from '../../planes/index.js';
+import { isValue, StoreValue } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ApplicationChange, ApplicationValue } from '../../ports/store-provider.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
@@ -11,24 +11,36 @@ import { NodeDownEvent, NodeUpEvent, type ClusterEvent } from '../events/cluster
 import type { Change } from '../leadership/backlog.js';
 import { LocalNode } from '../node/local-node.js';
 import { eventOf } from '../store/change-reporter.js';
+import { UnreadableValue } from '../store/engine/entry-record.js';
 import { KeySpace } from '../store/key-space.js';
 import { StoreDeletedEvent, StoreWrittenEvent } from '../store/store-event.js';
 import { OWN_BUS, RUNTIME } from '../tokens.js';
 
 /** The versions of a node or a member. A key without an entry is also `GONE`. */
 export const [THERE, GONE] = ['+', '-'];
+/** The version of an event that describes the view of one node, and gets no receipt. */
+export const LOCAL = '';
 const DEPARTED_MAX = 1_024;
 const METADATA_BYTES_MAX = 8_192;
 
-/** An event as plain data. The value of a key stays behind, because the receiver has it in its store. */
+/** An event as plain data. It has the `value` of a key only if that is gone, because the receiver has any other in its store. */
 export type SentEvent =
-  | { readonly type: 'storeWritten'; readonly key: string; readonly node: string }
+  | {
+      readonly type: 'storeWritten';
+      readonly key: string;
+      readonly node: string;
+      readonly value?: Uint8Array;
+    }
   | Pick<StoreDeletedEvent, 'type' | 'key' | 'reason' | 'node'>
   | { readonly type: 'nodeUp'; readonly node: NodeInfo }
   | { readonly type: 'nodeDown'; readonly node: NodeInfo; readonly reason: DownReason }
   | Pick<GroupJoinedEvent | GroupLeftEvent, 'type' | 'group' | 'member' | 'node' | 'metadata'>;
 
-export interface SharedChange extends Change<ClusterEvent> {
+export interface EventChange extends Change<ClusterEvent> {
+  readonly value?: ApplicationValue | undefined;
+}
+
+export interface SharedChange extends EventChange {
   /** It only tells a starting node what there was before. */
   readonly isReplay: boolean;
 }
@@ -51,11 +63,26 @@ export class Subjects {
   describeWrite(change: ApplicationChange): SharedChange {
     const { key, time, node } = change;
     return {
-      subject: `k${key}`,
+      subject: subjectOfKey(key),
       version: change.type === 'written' ? versionOf(time, node, change.value) : GONE + time,
       event: eventOf(change, this.runtime.wall()),
+      value: change.type === 'written' ? change.value : undefined,
       isReplay: time === 0 && change.type === 'written' && this.isCopying(node),
     };
+  }
+
+  /** The write that has made the present entry of this key. */
+  describeEntry(key: string): EventChange | undefined {
+    const [write, value] = [this.keys.lastWrite(key), this.keys.read(key)];
+    if (write === undefined || value === undefined || value instanceof UnreadableValue) return undefined;
+    return this.describeWrite({
+      type: 'written',
+      key,
+      value,
+      node: write.node,
+      time: write.time,
+      local: false,
+    });
   }
 
   /** Returns undefined for an event that is not about a node or a group. */
@@ -86,8 +113,12 @@ export class Subjects {
     }
   }
 
-  /** Whether a node or a member has ended without this node seeing it. Another node may see that minutes late, after an outage. */
+  /**
+   * Whether the subject may have ended without this node seeing it. Another node may see that minutes late, after an outage. A key that is
+   * gone leaves no trace, and may have come and gone while this node was cut off.
+   */
   isUnseenEnd(subject: string, version: string): boolean {
+    if (keyOfSubject(subject) !== undefined) return this.readVersion(subject) === GONE;
     if (version !== GONE) return false;
     return subject.startsWith('n') ? !this.departed.has(subject.slice(1)) : !this.left.has(subject);
   }
@@ -107,10 +138,13 @@ export class Subjects {
   }
 
   /** Returns undefined for an event that only this node has. */
-  pack(event: ClusterEvent): SentEvent | undefined {
+  pack(event: ClusterEvent, value?: ApplicationValue): SentEvent | undefined {
     switch (event.type) {
-      case 'storeWritten':
-        return { type: event.type, key: event.key, node: event.node };
+      case 'storeWritten': {
+        const sent = { type: event.type, key: event.key, node: event.node } as const;
+        const isNeeded = value instanceof StoreValue && this.keys.read(event.key) === undefined;
+        return isNeeded ? { ...sent, value: Buffer.from(value.text, 'latin1') } : sent;
+      }
       case 'storeDeleted':
         return { type: event.type, key: event.key, reason: event.reason, node: event.node };
       case 'nodeUp':
@@ -131,32 +165,13 @@ export class Subjects {
     }
   }
 
-  /** Returns undefined for the write of a key that is gone. */
-  unpack(sent: SentEvent): ClusterEvent | undefined {
+  /** Returns undefined for the write of a key that is gone, if it has come without its value. */
+  unpack(sent: SentEvent): Pick<EventChange, 'event' | 'value'> | undefined {
     const at = this.runtime.wall();
-    switch (sent.type) {
-      case 'storeWritten': {
-        const value = this.keys.read(sent.key);
-        return value && new StoreWrittenEvent(sent.key, value, sent.node, at);
-      }
-      case 'storeDeleted':
-        return new StoreDeletedEvent(sent.key, sent.reason, sent.node, at);
-      case 'nodeUp':
-        return new NodeUpEvent(sent.node, at);
-      case 'nodeDown':
-        return new NodeDownEvent(sent.node, sent.reason, at);
-      case 'groupJoined':
-      case 'groupLeft': {
-        const Event = sent.type === 'groupJoined' ? GroupJoinedEvent : GroupLeftEvent;
-        return new Event(
-          sent.group,
-          sent.member,
-          sent.node,
-          StoreValue.of(sent.metadata, METADATA_BYTES_MAX),
-          at,
-        );
-      }
-    }
+    if (sent.type !== 'storeWritten') return { event: buildEvent(sent, at) };
+    const text = sent.value && Buffer.from(sent.value).toString('latin1');
+    const value = this.keys.read(sent.key) ?? (text && isValue(text) ? new StoreValue(text) : undefined);
+    return value && { event: new StoreWrittenEvent(sent.key, value, sent.node, at), value };
   }
 
   /** The other nodes have seen an older node come up before this one started. */
@@ -172,6 +187,42 @@ export class Subjects {
     return (
       other !== undefined && this.isOlder(other) && !this.offers.findOfferer(other.incarnation)?.isCopied
     );
+  }
+}
+
+export function subjectOfKey(key: string): string {
+  return `k${key}`;
+}
+
+/** Undefined for a node or a member. */
+export function keyOfSubject(subject: string): string | undefined {
+  return subject.startsWith('k') ? subject.slice(1) : undefined;
+}
+
+/** No other change of its subject has this version. Those of nodes, members and entries with a lifetime may come again. */
+export function isUnique(version: string): boolean {
+  return /^-?[1-9]\d*$/.test(version);
+}
+
+function buildEvent(sent: Exclude<SentEvent, { readonly type: 'storeWritten' }>, at: number): ClusterEvent {
+  switch (sent.type) {
+    case 'storeDeleted':
+      return new StoreDeletedEvent(sent.key, sent.reason, sent.node, at);
+    case 'nodeUp':
+      return new NodeUpEvent(sent.node, at);
+    case 'nodeDown':
+      return new NodeDownEvent(sent.node, sent.reason, at);
+    case 'groupJoined':
+    case 'groupLeft': {
+      const Event = sent.type === 'groupJoined' ? GroupJoinedEvent : GroupLeftEvent;
+      return new Event(
+        sent.group,
+        sent.member,
+        sent.node,
+        StoreValue.of(sent.metadata, METADATA_BYTES_MAX),
+        at,
+      );
+    }
   }
 }
 

@@ -24,7 +24,6 @@ const TOO_LARGE =
 
 export type SpaceName =
   | 'counts'
-  | 'departures'
   | 'glob'
   | 'group'
   | 'hold'
