@@ -14,3 +14,7 @@ it('passes the days that have found faults in the history, the warnings, the tok
     ),
   ).toMatch(/^0 of 14 days/m);
 });
+
+it('passes the days with a catalog that find the faults of a leader-only listener', async () => {
+  expect(await runDays('--seed 47,54,55,57,122,127,472')).toMatch(/^0 of 7 days/m);
+});

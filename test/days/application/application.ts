@@ -7,6 +7,7 @@ import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import type { Order } from '../story/notes.js';
 import { hasChores, hasOffice } from '../story/story.js';
 import { OfficeCalls } from './calls/office-calls.js';
+import { defineCatalog } from './catalog.js';
 import { ChoreCalls, clearTimers, defineChores } from './chores.js';
 import { defineAlerts, defineJobs, keepsRuns } from './jobs.js';
 import { defineListeners } from './listeners.js';
@@ -55,6 +56,7 @@ export class Application {
       defineAlerts(world),
       ...defineJobs(world, this.runs),
       ...defineListeners(world),
+      ...defineCatalog(world, this.runs),
       ...(chores || []),
     ];
     const logger: LoggerService = { log: () => undefined, warn: log, error: log };

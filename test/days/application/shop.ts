@@ -9,6 +9,7 @@ import { JobCalls } from './calls/job-calls.js';
 import { LeaderCalls } from './calls/leader-calls.js';
 import { LockCalls } from './calls/lock-calls.js';
 import { OfficeCalls } from './calls/office-calls.js';
+import { CatalogCalls } from './catalog.js';
 import { ChoreCalls } from './chores.js';
 import { nameError, WORLD, type Surroundings } from './surroundings.js';
 
@@ -39,7 +40,9 @@ export class Shop {
   async answer(call: Call): Promise<void> {
     const { note } = this.world;
     const type =
-      [...DEPARTMENTS, OfficeCalls, ChoreCalls].find(({ prototype }) => call.verb in prototype) ?? call.verb;
+      [...DEPARTMENTS, OfficeCalls, ChoreCalls, CatalogCalls].find(
+        ({ prototype }) => call.verb in prototype,
+      ) ?? call.verb;
     const department = this.providers.get<object, Record<Verb, (call: Call) => unknown>>(type);
     note({ ...call, type: 'called' });
     try {

@@ -2,6 +2,7 @@
 import { STATUS_MS, type Code } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
 import { hasEngine, type Act, type Change, type Ending, type Story, type Target } from '../story/story.js';
+import { rushCatalog, spoilItem } from './catalog.js';
 import type { Faults } from './faults.js';
 import type { Fleet, Replica } from './fleet.js';
 import type { Users } from './users.js';
@@ -75,6 +76,10 @@ export class Acts {
         return stage.wait(ms);
       case 'pause':
         return this.pauseReport(ms);
+      case 'rush':
+        return rushCatalog(stage, users, act.count);
+      case 'spoil':
+        return spoilItem(stage, users, act);
       case 'poison':
         return this.schedulePoison(ms);
       default:

@@ -5,6 +5,7 @@ import { STATUS_MS } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
 import { SERIES, type Act, type Series, type Story } from '../story/story.js';
 import { Acts } from './acts.js';
+import { outlastSpoiltItems, watchCatalog } from './catalog.js';
 import { Faults } from './faults.js';
 import { Fleet } from './fleet.js';
 import { Users } from './users.js';
@@ -44,6 +45,7 @@ export class Day {
     this.users = new Users(stage, this.fleet, this.journal, story);
     this.faults = new Faults(stage, this.fleet, this.users.random);
     this.acts = new Acts(stage, this.fleet, this.users, this.faults, story);
+    watchCatalog(this.fleet, this.faults, story.setup);
   }
 
   async live(): Promise<Journal> {
@@ -106,6 +108,7 @@ export class Day {
     this.phase = 'evening';
     await stage.wait(Math.max(0, this.faults.troubledUntil - stage.now));
     fleet.orderAll({ type: 'hurry' });
+    await outlastSpoiltItems(stage, fleet, journal);
     await acts.awaitRecovery();
     await Promise.all(
       fleet.replicas.flatMap((replica) =>

@@ -6,7 +6,20 @@ import type { Fleet, Replica } from './fleet.js';
 
 export type Fault = Extract<
   Act,
-  { type: 'cut' | 'block' | 'flap' | 'link' | 'crash' | 'slow' | 'outage' | 'trouble' | 'clock' | 'failover' }
+  {
+    type:
+      | 'cut'
+      | 'block'
+      | 'flap'
+      | 'link'
+      | 'late'
+      | 'crash'
+      | 'slow'
+      | 'outage'
+      | 'trouble'
+      | 'clock'
+      | 'failover';
+  }
 >;
 
 const FLAP_MS = 50;
@@ -37,6 +50,11 @@ export class Faults {
           const others = fleet.replicas.filter((other) => other.pid !== pid);
           process.cutLink(ms, others[ms % others.length]?.host ?? 0);
           this.noteDisturbance('link', ms, pid);
+        });
+      case 'late':
+        return this.hit(fault.who, ({ process, pid }) => {
+          process.delayChanges(ms);
+          this.noteDisturbance('late', ms, pid);
         });
       case 'block':
         return this.hit(fault.who, (replica) => this.block(replica, ms));

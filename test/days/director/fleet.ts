@@ -109,6 +109,11 @@ export class Fleet {
     for (const { process } of this.replicas) process.send(order);
   }
 
+  /** Calls back for each note. In virtual time, the process has not gone on yet. */
+  watch(watcher: (note: Note, replica: Replica) => void): void {
+    this.watchers.add(watcher);
+  }
+
   /** Undefined while no process runs. */
   async find(who: Target): Promise<Replica | undefined> {
     if (who === 'holder') return (await this.findAuthor(HOLDER_MS, takesLock)) ?? this.replicas.at(-1);

@@ -25,6 +25,7 @@ const VERBS: Partial<Record<Recipe, readonly Verb[]>> = {
 };
 const OFFICE: readonly Verb[] = ['route', 'route', 'inspect', 'blunder'];
 const CHORES: readonly Verb[] = ['order', 'order', 'order', 'order', 'order', 'order'];
+const CATALOG: readonly Verb[] = ['stock', 'stock', 'stock', 'stock', 'discard', 'lend', 'leaflet'];
 /** These calls take the key of a recent call with another verb. */
 const FOLLOWS: Partial<Record<Verb, Verb>> = {
   delete: 'set',
@@ -53,6 +54,7 @@ export class Users {
       ...recipes.flatMap((recipe) => VERBS[recipe] ?? []),
       ...(hasOffice(setup) ? OFFICE : []),
       ...(hasChores(setup) ? CHORES : []),
+      ...(setup.catalog ? CATALOG : []),
     ];
     this.random = seededRandom(setup.seed + 1);
   }

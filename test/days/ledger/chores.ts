@@ -23,12 +23,12 @@ function listWorkers(journal: Journal): Note<'opened'>[] {
   return journal.list('opened').filter(({ pid }) => !journal.list('launched', pid)[0]?.isHeld);
 }
 
-function hasCrash(journal: Journal, from: number, to: number): boolean {
+export function hasCrash(journal: Journal, from: number, to: number): boolean {
   return journal.list('exited').some(({ how, at }) => how !== 'stop' && at >= from && at <= to);
 }
 
 /** A process that has the name of a crashed one is no member until that name is free. It sees changes then, but gets no receipts. */
-function awaitsName(journal: Journal, from: number, to: number): boolean {
+export function awaitsName(journal: Journal, from: number, to: number): boolean {
   const launches = journal.list('launched');
   return launches.some(({ pid, name, at }) => {
     const former = launches.findLast((each) => each.name === name && each.at < at);

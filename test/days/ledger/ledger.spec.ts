@@ -298,6 +298,35 @@ describe('on a day with chores', () => {
   });
 });
 
+describe('on a day with a catalog', () => {
+  const item = (second: number, step: 'seen' | 'began' | 'ended', id = 1, key = 'item-1'): Line => [
+    second,
+    { type: 'item', step, key, id },
+  ];
+  const index = (second: number, id = 1): Line[] => [item(second, 'began', id), item(second, 'ended', id)];
+  const spoil = (...seconds: number[]): Line[] =>
+    seconds.map((second) => item(second, 'began', 1, 'item-spoilt'));
+  const blocks = [10, 40].map((second): Line => [
+    second,
+    { type: 'disturbed', how: 'block', until: second * 1_000 },
+  ]);
+  const gaveUp: Line = [99, { type: 'gaveUp', text: '1 event of item-spoilt is given up' }];
+
+  it.each<[string[], Line[]]>([
+    [[], [item(2, 'seen'), ...index(3), item(4, 'seen', 0), ...index(5, 0)]],
+    [['a listener lacks the latest value of a key'], [item(2, 'seen'), ...index(3), item(4, 'seen', 2)]],
+    [['a listener misses a key that is gone'], [item(2, 'seen'), ...index(3), item(4, 'seen', 0)]],
+    [['a listener gets an item twice without a cause'], [...index(3), ...index(4)]],
+    [[], [...spoil(10, 40), ...blocks, gaveUp]],
+    [['an event breaks off the next leader at once'], [...spoil(10, 15), ...blocks, gaveUp]],
+    [['an event breaks off more than two leaders'], [...spoil(10, 40, 70), ...blocks, gaveUp]],
+    [['a harmful event is neither repeated nor reported'], [...spoil(10, 40), ...blocks]],
+    [['an event is given up without a cause'], [gaveUp]],
+  ])('finds %j', (faults, lines) => {
+    expect(judge(lines)).toEqual(faults);
+  });
+});
+
 it.each(Object.entries(EXCUSES))('has the excuse %s from the page on guarantees', (_, sentence) => {
   const text = readFileSync(join(__dirname, '../../../docs/reference/guarantees.md'), 'utf8');
   expect(text.replace(/\s+/g, ' ')).toContain(sentence);

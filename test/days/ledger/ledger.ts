@@ -1,6 +1,13 @@
 /** Judges a day by what the manual guarantees. It knows what the application has seen, and nothing of how the cluster works. */
 import { findFailedCalls, findLostMessages, findWrongMessages } from './calls.js';
 import {
+  findHarmfulItems,
+  findOutdatedItems,
+  findRepeatedItems,
+  findUnreportedItems,
+  findVanishedItems,
+} from './catalog.js';
+import {
   findDeadTasks,
   findDoubledChimes,
   findHastyRounds,
@@ -111,6 +118,8 @@ const WRONGS = [
   unlessVotersAreLost(findHastyRounds),
   findOverlappingTasks,
   findRepeatedChanges,
+  findRepeatedItems,
+  unlessVotersAreLost(findHarmfulItems),
 ];
 /** What the cluster may still make up for in the evening. */
 const DEBTS = [
@@ -127,6 +136,9 @@ const DEBTS = [
   unlessVotersAreLost(findSkippedRounds),
   findDeadTasks,
   findLostChanges,
+  unlessVotersAreLost(findOutdatedItems),
+  findVanishedItems,
+  unlessVotersAreLost(findUnreportedItems),
 ];
 
 export function isSettled(journal: Journal): boolean {

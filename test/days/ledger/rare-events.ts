@@ -62,6 +62,13 @@ export const RARE_EVENTS: Readonly<Record<string, (journal: Journal) => boolean>
     journal.list('stopping').some(({ at }) => journal.was('disturbed', at, at)),
   'a tick runs by a wrong clock': (journal) =>
     journal.list('began').some(({ at, dueAt, isManual }) => at < dueAt && !isManual),
+  'an event is given up': (journal) => journal.list('gaveUp').length > 0,
+  'a listener gets a key that was gone before its node started': (journal) =>
+    journal.list('item').some(({ step, key, pid }, _, all) => {
+      const isSeen = (): boolean =>
+        all.some((each) => each.step === 'seen' && each.pid === pid && each.key === key);
+      return step === 'ended' && !isSeen();
+    }),
   'the engine forgets a run': (journal) =>
     journal.list('began').some(({ at }) => journal.isForgotten(at, at)),
 };

@@ -65,6 +65,7 @@ export class RealStage implements Stage {
       cut: (ms, isSilent) => line.cut(ms, isSilent),
       // The proxy cannot tell events from answers.
       cutLink: (ms) => line.cut(ms, true),
+      delayChanges: () => undefined,
     };
   }
 

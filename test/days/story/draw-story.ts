@@ -6,6 +6,7 @@ import {
   RECIPES,
   type Act,
   type Backend,
+  type Change,
   type Deed,
   type JobOptions,
   type Setup,
@@ -187,11 +188,60 @@ const retries: fc.Arbitrary<JobOptions> = one(
 /** A day takes two such choices, because the nodes cost much more than a further recipe. */
 const someRecipes = fc.subarray([...RECIPES]);
 
+/** About each fifth day. */
+function hasCatalog(seed: number): boolean {
+  return seed % 71 >= 45 && seed % 71 < 58;
+}
+
+/** The listener of the catalog falls behind, and then its leaders change. */
+function drawCatalogStories(seed: number, backend: Backend): fc.Arbitrary<Story> {
+  const durable = Number(backend !== 'mesh');
+  const late = drawTimes(fc.record({ type: one('late'), who }), drawDuration(500, 30_000));
+  const fault = drawWeighted([1, drawFault(backend)], [2 * Number(hasEngine({ backend })), late]);
+  const rush = drawTimes(fc.record({ type: one('rush'), count: one(20, 50, 150) }), one(0));
+  const spoil = fc.record({
+    type: one('spoil'),
+    harm: durable ? one('crash', 'block') : one('block'),
+    isRewritten: fc.boolean(),
+  });
+  const deploy = fc.record({
+    type: one('deploy'),
+    order: durable
+      ? one('stopFirst', 'startFirst', 'startFirst', 'recreate')
+      : one('stopFirst', 'startFirst'),
+    isApiFirst: fc.boolean(),
+    change: drawWeighted<Change>([9, one('nothing')], [1, one('hold')]),
+  });
+  const deployment = drawTimes(deploy, drawDuration(200, 12_000));
+  const change = drawWeighted(
+    [4, deployment],
+    [3, addFaults(deployment, fault)],
+    [2, drawTimes(fc.record({ type: one('restart'), who, how: ending }), drawDuration(200, 20_000))],
+    [2, drawTimes(fc.record({ type: one('stepDown') }))],
+    [3, drawTimes(spoil)],
+    [2, fault],
+  );
+  const catalog = fc.record({ callMs: one(5, 500, 1_000, 3_000), busyMs: one(0, 0, 1_500) });
+  return fc.record({
+    acts: fc
+      .array(fc.noShrink(fc.tuple(rush, change)), { minLength: 1, maxLength: 3 })
+      .map((pairs) => pairs.flatMap(([first, then]) => [{ ...first, thenMs: first.thenMs / 10 }, then])),
+    recipes: one([]),
+    options: one({}),
+    setup: fc.noShrink(
+      fc
+        .tuple(drawSetup(seed, backend, false), catalog)
+        .map(([setup, drawn]) => ({ ...setup, catalog: drawn })),
+    ),
+  });
+}
+
 /** Each attempt to shrink costs a day, so acts, recipes and options are only left out, and never changed. */
 function drawStories(
   seed: number,
   backend: Backend = ROTATION[seed % ROTATION.length] ?? 'mesh',
 ): fc.Arbitrary<Story> {
+  if (hasCatalog(seed)) return drawCatalogStories(seed, backend);
   // In a day with many faults, each delay has an excuse. So some days have backlogs and little else.
   const isBacklog = seed % 5 === 0;
   return fc

@@ -44,7 +44,8 @@ export type LeaderVerb = 'balance' | 'sign' | 'watch' | 'stepDown';
 export type JobVerb =
   'schedule' | 'cancel' | 'declare' | 'startPoll' | 'runNow' | 'pause' | 'resume' | 'tidy' | 'review';
 export type OfficeVerb = 'route' | 'inspect' | 'blunder';
-export type Verb = 'order' | OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
+export type CatalogVerb = 'stock' | 'discard' | 'lend' | 'leaflet';
+export type Verb = 'order' | CatalogVerb | OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
 
 export interface Call {
   readonly id: number;
@@ -80,7 +81,7 @@ export type Right = 'feed' | 'prices' | 'wallet' | 'import' | `export ${number}`
 /** Leader-only work: a `@Cron()`, an `@Interval()`, a task, a handler of the loss, and listeners for the store and for nodes. */
 export type Chore = 'chime' | 'round' | 'task' | 'farewell' | 'shipment' | 'takeover';
 
-export type Disturbance = 'cut' | 'link' | 'flap' | 'block' | 'slow' | 'outage';
+export type Disturbance = 'cut' | 'link' | 'late' | 'flap' | 'block' | 'slow' | 'outage';
 
 export type Fact =
   | { readonly type: 'morning' | 'evening' | 'opened' | 'stopping' }
@@ -171,6 +172,15 @@ export type Fact =
   /** The run of a leader-only timer is reported as interrupted. */
   | { readonly type: 'dropped'; readonly chore: Chore; readonly dueAt: number }
   | { readonly type: 'witnessed'; readonly key: string; readonly id: number }
+  /** Each process has `seen` a change of the catalog, and the leader indexes it. `id` names the call that wrote it, and is 0 for its end. */
+  | {
+      readonly type: 'item';
+      readonly step: 'seen' | 'began' | 'ended';
+      readonly key: string;
+      readonly id: number;
+    }
+  | { readonly type: 'gaveUp'; readonly text: string }
+  | { readonly type: 'warming' }
   | { readonly type: 'heard' | 'served'; readonly id: number };
 
 /** `pid` is 0 for what concerns no single process. */

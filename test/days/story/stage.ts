@@ -11,6 +11,8 @@ export interface StageProcess {
   cut(ms: number, isSilent: boolean): void;
   /** Holds back the traffic with one other machine. On an engine, it holds back the events, while requests pass. */
   cutLink(ms: number, host: number): void;
+  /** Holds back the changes of the store, while all else passes. Only an engine in memory can do that. */
+  delayChanges(ms: number): void;
 }
 
 export interface Stage {

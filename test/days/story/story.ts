@@ -68,6 +68,13 @@ export interface Setup {
   readonly hookMs: number;
   /** The day begins with nodes of the former release, and each deploy changes between that and this build. */
   readonly isUpdate: boolean;
+  /** The day has a catalog with a leader-only listener, and little else. */
+  readonly catalog?: {
+    /** The longest duration of a call of that listener. */
+    readonly callMs: number;
+    /** A process blocks for so long when it first leads. */
+    readonly busyMs: number;
+  };
 }
 
 /** `runner` is the next process that begins a run, and `holder` the next that takes a lock. A number counts through the processes. */
@@ -79,9 +86,14 @@ export type Outage = 'restart' | 'stall' | 'full';
 /** With `break` each run throws at once. The others hit most runs. */
 export type Trouble = 'throw' | 'hang' | 'linger' | 'break';
 
+/** What a spoilt item does to each process that indexes it. */
+export type Harm = 'crash' | 'block';
+
 export type Deed =
   | { readonly type: 'cut'; readonly who: Target; readonly isSilent: boolean }
-  | { readonly type: 'block' | 'flap' | 'link' | 'crash'; readonly who: Target }
+  | { readonly type: 'block' | 'flap' | 'link' | 'late' | 'crash'; readonly who: Target }
+  | { readonly type: 'rush'; readonly count: number }
+  | { readonly type: 'spoil'; readonly harm: Harm; readonly isRewritten: boolean }
   | { readonly type: 'clock'; readonly who: Target | 'all'; readonly byMs: number }
   | { readonly type: 'failover'; readonly lagMs: number }
   | { readonly type: 'scale'; readonly by: number; readonly stopsOldest: boolean }
@@ -131,10 +143,10 @@ export function hasOffice({ seed }: Setup): boolean {
 export const [CHORE_MS, ROUND_MS] = [1_000, 60_000];
 
 /** About each fourth day has leader-only timers, a task and listeners. The former release promised less for them. */
-export function hasChores({ seed, isUpdate, perKey }: Setup): boolean {
+export function hasChores({ seed, isUpdate, perKey, catalog }: Setup): boolean {
   // Few days show whether keys take turns in a backlog, so those get no further work.
   const judgesKeys = seed % 5 === 0 && perKey !== undefined;
-  return seed % 23 >= 17 && !isUpdate && !judgesKeys;
+  return seed % 23 >= 17 && !isUpdate && !judgesKeys && !catalog;
 }
 
 /** The period of the `@Cron()`. It outlasts most changes of the leader, so that no later run hides a skipped tick. */
@@ -150,7 +162,7 @@ export function describeFields(fields: object): string {
 
 export function describeStory({ setup, recipes, options, acts }: Story): string[] {
   return [
-    describeFields(setup),
+    describeFields({ ...setup, catalog: setup.catalog && describeFields(setup.catalog) }),
     `with ${recipes.join(', ')} ${describeFields(options)}`,
     ...acts.flatMap(({ type, meanwhile = [], ...fields }, index) => [
       `${index + 1}. ${type} ${describeFields(fields)}`,

@@ -23,6 +23,7 @@ export class EngineWiring implements Wiring {
   private readonly until: Record<Outage, number> = { restart: 0, stall: 0, full: 0 };
   private readonly silentUntil = new Map<MemoryConnection, number>();
   private readonly deafUntil = new Map<MemoryConnection, number>();
+  private readonly lateUntil = new Map<MemoryConnection, number>();
 
   constructor(
     private readonly clock: Clock,
@@ -37,7 +38,7 @@ export class EngineWiring implements Wiring {
   }
 
   plugIn(loop: EventLoop): Plug {
-    const { clock, silentUntil, deafUntil } = this;
+    const { clock, silentUntil, deafUntil, lateUntil } = this;
     const connection = this.engine.connect('shop');
     const pageMs = PAGE_MS * (this.engine.connections.length % 2);
     let cuts = 0;
@@ -54,6 +55,8 @@ export class EngineWiring implements Wiring {
       },
       cutLink: (ms) =>
         void deafUntil.set(connection, Math.max(deafUntil.get(connection) ?? 0, clock.now + ms)),
+      delayChanges: (ms) =>
+        void lateUntil.set(connection, Math.max(lateUntil.get(connection) ?? 0, clock.now + ms)),
       pull: (how) => void clock.after(how === 'vanish' ? KEEPALIVE_MS : 0, () => void connection.close()),
     };
   }
@@ -76,7 +79,8 @@ export class EngineWiring implements Wiring {
 
   private decideFault({ part, type }: EngineRequest, connection: MemoryConnection): EngineFault {
     const { now } = this.clock;
-    const deafUntil = type === 'event' ? (this.deafUntil.get(connection) ?? 0) : 0;
+    const lateUntil = part === 'store' ? (this.lateUntil.get(connection) ?? 0) : 0;
+    const deafUntil = type === 'event' ? Math.max(lateUntil, this.deafUntil.get(connection) ?? 0) : 0;
     const heldMs = Math.max(now, deafUntil, this.until.stall, this.silentUntil.get(connection) ?? 0) - now;
     const times = { delayMs: heldMs + this.drawLatency(), answerMs: this.drawLatency() };
     return now < this.until.full && type === 'write' && GROWING.includes(part)

@@ -84,6 +84,7 @@ export class VirtualStage implements Stage {
       block: (ms) => loop.block(ms),
       cut: (ms, isSilent) => plug.cut(ms, isSilent),
       cutLink: (ms, far) => plug.cutLink(ms, far),
+      delayChanges: (ms) => plug.delayChanges?.(ms),
     };
   }
 

@@ -7,6 +7,7 @@ export interface Plug {
   readonly options: ClusterOptions;
   cut(ms: number, isSilent: boolean): void;
   cutLink(ms: number, host: number): void;
+  delayChanges?(ms: number): void;
   pull(how: Ending): void;
 }
 
