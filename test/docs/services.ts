@@ -53,6 +53,8 @@ export abstract class Files {
 
 export abstract class SearchIndex {
   abstract rebuild(): Promise<void>;
+  abstract put(key: string, document: unknown): Promise<void>;
+  abstract remove(key: string): Promise<void>;
 }
 
 export abstract class Shops {

@@ -1,4 +1,4 @@
-// A node with the poller and the listener of the guides, which FOLDER has as JavaScript. It appends what they do to a journal that all
+// A node with the poller, the listener and the shipping of the guides, which FOLDER has as JavaScript. It appends what they do to a journal that all
 // nodes share, so the order of the lines is that of the deeds.
 import 'reflect-metadata';
 import { appendFileSync, existsSync } from 'node:fs';
@@ -10,7 +10,8 @@ import pg from 'pg';
 const { FOLDER, DATABASE, CLAIM, CLUSTER_NODE_NAME: node } = process.env;
 const { Poller } = await import(`${FOLDER}/poller-example.js`);
 const { Shipping } = await import(`${FOLDER}/printed/shipping.js`);
-const { Outbox, Warehouse } = await import(`${FOLDER}/services.js`);
+const { ProductSearch } = await import(`${FOLDER}/printed/product-search.js`);
+const { Outbox, SearchIndex, Warehouse } = await import(`${FOLDER}/services.js`);
 
 const note = (deed, value) =>
   appendFileSync(`${FOLDER}/journal`, `${JSON.stringify({ node, deed, value })}\n`);
@@ -44,7 +45,9 @@ Module({
   imports: [ClusterModule.forRoot()],
   providers: [
     Poller,
+    ProductSearch,
     Shipping,
+    { provide: SearchIndex, useValue: { put: async (key) => note('index', key) } },
     { provide: Outbox, useValue: outbox },
     { provide: Warehouse, useValue: { shipOnce: async (key) => note('ship', key) } },
     { provide: 'watch', inject: [Poller], useFactory: watchPoller },
@@ -54,7 +57,8 @@ Module({
 let app;
 const acts = {
   isReady: () => app.get(Cluster).state === 'green' && app.get(ClusterStore).ready,
-  order: (key) => app.get(ClusterStore).set(key, true),
+  order: (key) =>
+    Promise.all([app.get(Shipping).paid(key), app.get(ClusterStore).set(`product:${key}`, true)]),
 };
 process.once('disconnect', () => process.exit(0));
 process.on('message', async ({ id, act, args }) => {

@@ -1,14 +1,20 @@
 import { Injectable } from '@nestjs/common';
-import { LeaderOnly, OnStoreWritten } from '@nest-cluster/core';
+import { ClusterCrons, ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
 import { Warehouse } from '../services.js';
 
 @Injectable()
 export class Shipping {
-  constructor(private readonly warehouse: Warehouse) {}
+  constructor(
+    private readonly crons: ClusterCrons,
+    private readonly warehouse: Warehouse,
+  ) {}
 
-  @OnStoreWritten('order:*')
-  @LeaderOnly()
-  async ship({ key }: { key: string }): Promise<void> {
-    await this.warehouse.shipOnce(key); // must be safe to repeat
+  async paid(order: string): Promise<void> {
+    await this.crons.schedule('ship-order', { name: order, delay: 0, data: { order } });
+  }
+
+  @OnClusterSchedule('ship-order')
+  async ship({ data }: ClusterTick<{ order: string }>): Promise<void> {
+    await this.warehouse.shipOnce(data.order); // must be safe to repeat
   }
 }

@@ -28,7 +28,7 @@ const OUTAGE_MS = 1_500;
 
 interface Line {
   readonly node: string;
-  readonly deed: 'begin' | 'end' | 'killed' | 'list' | 'send' | 'ship' | 'log';
+  readonly deed: 'begin' | 'end' | 'killed' | 'list' | 'send' | 'ship' | 'index' | 'log';
   readonly value?: number | string | boolean;
 }
 
@@ -38,7 +38,7 @@ function compileExamples(): string {
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   writeFileSync(join(folder, 'journal'), '');
-  for (const name of ['poller-example', 'printed/shipping', 'services']) {
+  for (const name of ['poller-example', 'printed/product-search', 'printed/shipping', 'services']) {
     const { code } = transformSync(readFileSync(join(ROOT, `test/docs/${name}.ts`), 'utf8'), {
       swcrc: false,
       jsc: {
@@ -190,9 +190,9 @@ async function playStory(backend: 'mesh' | 'PostgreSQL' | 'Redis'): Promise<void
     'each mail is sent',
     async () => (await pool.query('SELECT FROM mails WHERE NOT sent')).rowCount === 0,
   );
-  await until('each order is shipped', () => {
-    const shipped = new Set(listValues('ship'));
-    expect(ordered.filter((key) => !shipped.has(key))).toEqual([]);
+  await until('each order is shipped, and its product is indexed', () => {
+    const [shipped, indexed] = [new Set(listValues('ship')), new Set(listValues('index'))];
+    expect(ordered.filter((key) => !shipped.has(key) || !indexed.has(`product:${key}`))).toEqual([]);
     return true;
   });
   const sent = listValues('send');
