@@ -33,7 +33,8 @@ interface Storage {
   readonly defaultMetadataStorage?: TransformerRegistry;
 }
 
-const STORAGE_FILE = /[\\/]class-transformer[\\/]cjs[\\/]storage\.js$/u;
+/** npm installs a second version under an alias, such as `class-transformer-0.4`. */
+const STORAGE_FILE = /[\\/]class-transformer[\w.-]*[\\/]cjs[\\/]storage\.js$/u;
 
 /** Why no instance of a class can leave this process while `hasHiddenRegistry()` is true. */
 export const HIDDEN_REGISTRY =
