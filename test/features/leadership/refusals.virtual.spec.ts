@@ -55,6 +55,11 @@ it.each([
     () => define('mail', OnClusterMessage('paid'), LeaderOnly()),
     /Service.mail.*request\(LEADER\).*otherwise: 'throw'.*otherwise: 'skip'/,
   ],
+  [
+    '@OnClusterMessage() in an election by name',
+    () => define('mail', OnClusterMessage('paid'), LeaderOnly('mails')),
+    /Service.mail.*forward: true.*call the method.*otherwise: 'skip'/,
+  ],
   ['onModuleInit', () => define('onModuleInit', LeaderOnly({ otherwise: 'skip' })), /@OnLeadershipAcquired/],
   [
     'onApplicationBootstrap',

@@ -43,7 +43,7 @@ function findProblem(name: PropertyKey, method: object, awaitsLeader: boolean): 
   if (isLocalListener(method) && !hasSubscription(method, 'forward'))
     return `has @OnEvent() and @LeaderOnly(), so the events of the other nodes would be lost. If one node emits each event, pass { forward: true } to @LeaderOnly(). If every node emits it, pass { otherwise: 'skip' }`;
   if (hasSubscription(method, 'message') && !hasSubscription(method, 'forward'))
-    return `has @OnClusterMessage() and @LeaderOnly(), so a message that is published between two leaders would be lost. Send it with request(LEADER), which waits for a leader, and pass { otherwise: 'throw' } to @LeaderOnly(). If messages may be lost, pass { otherwise: 'skip' }`;
+    return `has @OnClusterMessage() and @LeaderOnly(), so a message that is published between two leaders would be lost. ${adviseRequest(method)}. If messages may be lost, pass { otherwise: 'skip' }`;
   const own = subscriptionsOf(method).find((each) => isOwnEvent(each.type) && !beginsOwnTerm(each, method));
   if (own?.type.endsWith('Lost'))
     return 'has @LeaderOnly(), but its node no longer leads when it gets that event. Remove @LeaderOnly()';
@@ -51,6 +51,13 @@ function findProblem(name: PropertyKey, method: object, awaitsLeader: boolean): 
     own &&
     `has @LeaderOnly(), but only one node gets each ${own.type} event, and that node may not lead. Remove @LeaderOnly(), or ${SKIP} to drop those events`
   );
+}
+
+/** `LEADER` names the leader of the cluster, which need not lead an election by name. */
+function adviseRequest(method: object): string {
+  return electionNameOf(method) === undefined
+    ? "Send it with request(LEADER), which waits for a leader, and pass { otherwise: 'throw' } to @LeaderOnly()"
+    : "Pass { forward: true } to @LeaderOnly(), remove @OnClusterMessage(), and call the method instead. With { otherwise: 'throw' }, request(LEADER) would fail whenever another node leads that election";
 }
 
 function beginsOwnTerm(subscription: Subscription, method: object): boolean {
