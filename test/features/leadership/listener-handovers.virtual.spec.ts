@@ -1,5 +1,5 @@
 /** A slow leader-only listener goes through deploys, restarts and failures (L11, L19). */
-import { Injectable, type Provider } from '@nestjs/common';
+import { Injectable, type Provider, type Type } from '@nestjs/common';
 import {
   ClusterLeadership,
   LeaderOnly,
@@ -189,6 +189,20 @@ describe.each(BACKENDS)('L11: the only node with a listener on the %s', (backend
     );
   });
 
+  it('repeats none if it stops again before it has caught up', async () => {
+    const { cluster, worker, api, awaitLead } = await startWorker(backend);
+    await awaitLead();
+    await worker.stop();
+    await write(api, listKeys(5, 'note'), 'down');
+    callMs = 20;
+    await worker.start();
+    await write(api, listKeys(1_500), 'up');
+    while (done.length < 1_050) await cluster.advance(500);
+    await stage.replace(worker);
+    await cluster.advance(60_000);
+    expect([new Set(done).size, done.length]).toEqual([1_505, 1_505]);
+  });
+
   it('gets no old entries with a new listener', async () => {
     let providers: Provider[] = [];
     const { worker, api, awaitLead } = await startWorker(backend, () => providers);
@@ -218,6 +232,49 @@ describe.each(BACKENDS)('L11: the only node with a listener on the %s', (backend
     await write(api, ['item:0'], 'new');
     await cluster.advance(1_000);
     expect(begun).toEqual(['item:0=new']);
+  });
+});
+
+describe('L11: the position of the only worker', () => {
+  @Injectable()
+  class Mails {
+    @LeaderOnly()
+    index(): void {}
+  }
+  /** Another application may give its own class the same name. */
+  const { Search: Namesake } = { Search: class {} as Type };
+  const audit = { value: () => undefined };
+  Reflect.decorate(
+    [OnStoreWritten('user:*'), LeaderOnly('audits')] as MethodDecorator[],
+    Namesake.prototype as object,
+    'audit',
+    audit,
+  );
+  Object.defineProperty(Namesake.prototype, 'audit', audit);
+
+  async function restartBeside(added: Provider): Promise<void> {
+    const lists = new Map<string, Provider[]>();
+    const cluster = await stage.start((name) => lists.getOrInsert(name, lists.size === 0 ? [Search] : []), {
+      backend: 'engine',
+      nodes: 2,
+    });
+    const [worker, api] = [...lists.keys()].map((name) => cluster.nodes.find((node) => node.name === name)!);
+    await cluster.advance(45_000);
+    lists.set(api!.name, [added]);
+    await stage.replace(api!);
+    await worker!.stop();
+    await write(api!, ['item:0'], 'down');
+    lists.set(worker!.name, [Search, added]);
+    await worker!.start();
+    await cluster.advance(60_000);
+  }
+
+  it.each([
+    ['a new method with the name of its listener', Mails],
+    ['a listener of another election in a class of the same name', Namesake],
+  ])('outlasts its restart if another node has %s', async (_, added) => {
+    await restartBeside(added);
+    expect(done).toEqual(['item:0=down']);
   });
 });
 
@@ -324,6 +381,35 @@ describe.each(BACKENDS)('L19: an event on the %s', (backend) => {
         expect(countCalls('item:bad')).toBeGreaterThan(before);
       }
     expect(failures).toEqual([]);
+  });
+
+  it('is not given up for the error that its neighbour in a burst has left behind', async () => {
+    const endNode = (leadership: ClusterLeadership): void => {
+      const { nodes } = stage.cluster;
+      lost.push(nodes.find((node) => node.leadership === leadership)!);
+      const others = nodes.filter((node) => !lost.includes(node)).map(({ name }) => name);
+      stage.cluster.split(others, ...lost.map(({ name }) => [name]));
+    };
+    let isWritten = false;
+    @Injectable()
+    class Careless {
+      constructor(private readonly leadership: ClusterLeadership) {}
+
+      @OnStoreWritten('item:*')
+      @LeaderOnly()
+      async index({ key }: StoreWrittenEvent): Promise<void> {
+        while (!isWritten) await stage.sleep(100);
+        if (key === 'item:24') void stage.sleep(5).then(() => endNode(this.leadership));
+        await stage.sleep(2);
+        if (lost.some((node) => node.leadership === this.leadership)) await new Promise(() => undefined);
+        done.push(key);
+      }
+    }
+    const cluster = await stage.start([Careless], { backend, nodes: 5 });
+    await write(cluster.leader!, listKeys(700), 1);
+    isWritten = true;
+    await cluster.advance(60_000);
+    expect([lost.length, new Set(done).size]).toEqual([2, 700]);
   });
 
   it('is called again if the leaders for which it was given up were only cut off', async () => {

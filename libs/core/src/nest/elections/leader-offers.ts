@@ -31,6 +31,11 @@ export interface Offerer {
   readonly keys: Set<string>;
 }
 
+export interface OfferedMethod {
+  readonly label: string;
+  readonly election: string | undefined;
+}
+
 @Injectable()
 export class LeaderOffers {
   readonly changes = new Subject<void>();
@@ -69,14 +74,23 @@ export class LeaderOffers {
     return this.byNode.values();
   }
 
-  /** Whether the other node lacks this method, but has one of the same class or the same name that this node lacks. */
-  hasRenamed({ keys }: Offerer, label: string, election: string | undefined): boolean {
-    const own = `${METHOD}${label}${suffixOf(election)}`;
-    if (keys.has(own)) return false;
-    const dot = own.indexOf('.');
-    const [start, end] = [own.slice(0, dot + 1), own.slice(dot)];
+  /**
+   * What a deploy may have made of this method, if the other node lacks it. Those are its methods that this node lacks, and that differ
+   * only in the class, the name or the election.
+   */
+  listRenames({ keys }: Offerer, label: string, election: string | undefined): OfferedMethod[] {
+    if (keys.has(`${METHOD}${label}${suffixOf(election)}`)) return [];
+    const dot = label.indexOf('.');
+    const [start, end] = [label.slice(0, dot + 1), label.slice(dot)];
     const isOwn = (key: string): boolean => [...this.methods.values()].some((each) => each.has(key));
-    return [...keys].some((key) => (key.startsWith(start) || key.endsWith(end)) && !isOwn(key));
+    return [...keys]
+      .filter((key) => key.startsWith(METHOD) && !isOwn(key))
+      .map(methodOfKey)
+      .filter((other) =>
+        other.election === election
+          ? other.label.startsWith(start) || other.label.endsWith(end)
+          : other.label === label,
+      );
   }
 
   offerElection(election: string): void {
@@ -157,6 +171,11 @@ export class LeaderOffers {
   private offer(key: string): void {
     void attempt('announce what it does as a leader', () => this.space.write(key, true));
   }
+}
+
+function methodOfKey(key: string): OfferedMethod {
+  const [label = '', election] = key.slice(METHOD.length).split('\n');
+  return { label, election };
 }
 
 function suffixOf(election: string | undefined): string {

@@ -120,6 +120,13 @@ export class Backlog<Entry extends Change<unknown>> {
     this.cursor = this.queue.values();
   }
 
+  /** The events of these subjects go before all others. */
+  putFirst(subjects: ReadonlySet<string>): void {
+    const others = [...this.queue].filter(({ subject }) => !subjects.has(subject));
+    for (const entry of others) this.queue.delete(entry);
+    for (const entry of others) this.queue.add(entry);
+  }
+
   /** Ends this event, and the earlier ones of its subject. */
   finish(entry: Entry): void {
     this.dropFirst(entry.subject, (this.bySubject.get(entry.subject)?.indexOf(entry) ?? -1) + 1);

@@ -4,7 +4,7 @@
  */
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
-import type { LeaderOffers } from '../elections/leader-offers.js';
+import type { LeaderOffers, OfferedMethod } from '../elections/leader-offers.js';
 import type { Backlog, Change } from '../leadership/backlog.js';
 import type { LocalNode } from '../node/local-node.js';
 import { includesCall, type Call } from './attempt-record.js';
@@ -24,6 +24,7 @@ export const ANSWER_MS = 1_000;
 const LAG_MS = 10_000;
 /** An event that the leader has too is offered again after this time, in case its receipt is lost. In milliseconds. */
 const AGAIN_MS = 30_000;
+const RECEIPTS = 'nest-cluster:receipts:';
 
 export interface Entry extends EventChange {
   /** The monotonic time at which this node got it. */
@@ -69,6 +70,11 @@ export interface ExchangeOwner {
   noteLoss(): void;
 }
 
+/** The name of a listener in topics and records. */
+export function nameListener({ label, election }: OfferedMethod): string {
+  return (election === undefined ? label : `${label}:${election}`).replaceAll('*', '_');
+}
+
 export class BacklogExchange {
   /** The latest term that this node knows. The receipts of an earlier one may contradict what has been handled since. */
   token = 0;
@@ -89,7 +95,7 @@ export class BacklogExchange {
   ) {
     const { bus } = parts;
     this.topics = {
-      receipts: `nest-cluster:receipts:${name}`,
+      receipts: RECEIPTS + name,
       offers: `nest-cluster:offers:${name}`,
       position: `nest-cluster:position:${name}`,
     };
@@ -108,6 +114,12 @@ export class BacklogExchange {
 
   isPeer(name: string): boolean {
     return this.listPeers().includes(name);
+  }
+
+  /** Whether that node has a listener with this name. */
+  hasListener(node: string, name: string): boolean {
+    const { bus, node: self } = this.parts;
+    return self.running?.data.isMember === true && bus.handlersOf(RECEIPTS + name).includes(node);
   }
 
   /** A node of 0.9.0 has this listener, and finishes events without moving the position. */

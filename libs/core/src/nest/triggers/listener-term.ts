@@ -23,6 +23,8 @@ const APPEAL_MS = 5_000;
 const SINGLE_MAX = 64;
 /** The calls of one write take about so many milliseconds together. */
 const BATCH_MS = 20;
+/** After the call of a suspect, the others wait so long, or an error that it has left behind would be their last break. In milliseconds. */
+const APART_MS = 5 * BATCH_MS;
 /** A write that takes this time, in milliseconds, names the largest part of the backlog. A faster one names less. */
 const SLOW_WRITE = { ms: 25, share: 1 / 4 } as const;
 
@@ -54,6 +56,8 @@ export class ListenerTerm {
   private blocked: Entry | undefined;
   private callMs = Infinity;
   private writeMs = 0;
+  /** The monotonic time before which no suspect is called. */
+  private nextSuspectAt = -Infinity;
   private keeping: Promise<void> | undefined;
   private endWait: (() => void) | undefined;
 
@@ -150,7 +154,11 @@ export class ListenerTerm {
       if (broken) this.finishEntry(broken);
       if (broken) this.givenUp.set(subject, broken);
     } else backlog.keepLatest(subject);
-    return this.measureWait(suspect, WAIT_MS);
+    return this.measureDelay(suspect);
+  }
+
+  private measureDelay(suspect: Suspect): number {
+    return Math.max(this.measureWait(suspect, WAIT_MS), this.nextSuspectAt - this.owner.runtime.mono());
   }
 
   /** A clock that has gone back ends the wait. */
@@ -184,7 +192,7 @@ export class ListenerTerm {
   private mustWait(suspect: Suspect): boolean {
     const { subject, version, terms, state } = suspect;
     const isSpent = state === 'open' || this.owner.backlog.find(subject, version) !== undefined;
-    return this.measureWait(suspect, WAIT_MS) > 0 || (terms.length >= BREAKS_MAX && isSpent);
+    return this.measureDelay(suspect) > 0 || (terms.length >= BREAKS_MAX && isSpent);
   }
 
   private async handleBatch(batch: readonly Entry[]): Promise<void> {
@@ -202,6 +210,7 @@ export class ListenerTerm {
       if (suspect && (batch.length > 1 || this.mustWait(suspect))) return;
       if (!backlog.includes(entry)) continue;
       if (!(await this.call(entry))) return untilAborted(new Promise<void>(() => undefined), signal);
+      if (suspect) this.nextSuspectAt = runtime.mono() + APART_MS;
       this.finishEntry(entry);
       this.givenUp.delete(entry.subject);
       this.finished.push(callOf(entry));

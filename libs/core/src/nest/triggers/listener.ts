@@ -17,7 +17,13 @@ import type { StoreAccess } from '../store/store-access.js';
 import { TextLogger } from '../text-logger.js';
 import { holdsWithin, settlesWithin } from '../with-timeout.js';
 import { Attempts } from './attempts.js';
-import { ANSWER_MS, BacklogExchange, type Entry, type ExchangeParts } from './backlog-exchange.js';
+import {
+  ANSWER_MS,
+  BacklogExchange,
+  nameListener,
+  type Entry,
+  type ExchangeParts,
+} from './backlog-exchange.js';
 import { BacklogHandover } from './backlog-handover.js';
 import { BacklogLimit } from './backlog-limit.js';
 import { BacklogLosses } from './backlog-losses.js';
@@ -227,11 +233,15 @@ export class Listener {
     const { backlog } = this;
     if (this.copiedAt === undefined || !this.parts.store.isReady) return;
     this.hasMetFormer ||= this.exchange.hasFormerPeer;
+    const replayed = new Set<string>();
     await this.position.open(term, !this.hasMetFormer, (change) => {
       const { subject, version } = change;
       const isKnown = backlog.find(subject, version) !== undefined || backlog.hasFollowed(subject, version);
-      if (!isKnown && !this.attempts.hasFinished([subject, version])) this.add(change);
+      if (!isKnown && !this.attempts.hasFinished([subject, version]) && this.add(change))
+        replayed.add(subject);
     });
+    // The position cannot pass these entries while they wait, and lists only so many finished ones behind them.
+    if (replayed.size > 0) backlog.putFirst(replayed);
   }
 
   /** A leader that has this method under another name sends no receipts for this name. Its own departure must still reach the next leader. */
@@ -242,8 +252,11 @@ export class Listener {
     return this.isRenamedOn(leader);
   }
 
+  /** Many methods share a name such as `handle`, so only another listener can be this one under a new name. */
   private isRenamedOn(other: Offerer): boolean {
-    return this.parts.offers.hasRenamed(other, this.label, electionNameOf(this.handlers[0]?.method ?? {}));
+    return this.parts.offers
+      .listRenames(other, this.label, electionNameOf(this.handlers[0]?.method ?? {}))
+      .some((method) => this.exchange.hasListener(other.node.name, nameListener(method)));
   }
 
   private selects(event: ClusterEvent): boolean {

@@ -26,6 +26,7 @@ import { PatternIndex } from '../pattern-index.js';
 import { ChangeReporter } from '../store/change-reporter.js';
 import { StoreAccess } from '../store/store-access.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { nameListener } from './backlog-exchange.js';
 import { Listener, type ListenerParts } from './listener.js';
 import { Positions } from './positions.js';
 import { isOwnEvent } from './refusals.js';
@@ -132,11 +133,11 @@ export class Listeners {
   /** The decorators of one method share a backlog, so that it gets the write and the delete of a key in their order. */
   private findListener({ instance, method, label }: EventHandler): Listener {
     const named = electionNameOf(method);
-    let name = named === undefined ? label : `${label}:${named}`;
+    let name = nameListener({ label, election: named });
     for (let known = this.byName.get(name); known; known = this.byName.get((name += '+')))
       if (known.handlers[0]?.instance === instance) return known;
     const election = electionOf(method, this.leadership) ?? this.leadership;
-    const listener = new Listener(name.replaceAll('*', '_'), label, election, this.parts);
+    const listener = new Listener(name, label, election, this.parts);
     this.byName.set(name, listener);
     if (this.hasCopy) listener.noteCopy();
     this.tasks.connect(
