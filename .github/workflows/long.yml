@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20]
+        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     # The tests install packages of Debian, and create network namespaces.
@@ -42,4 +42,4 @@ jobs:
       - run: apt-get update -qq && apt-get install -y -qq python3-venv
       - run: npm run test:long
         env:
-          TEST_SHARD: ${{ matrix.shard }}/20
+          TEST_SHARD: ${{ matrix.shard }}/22

@@ -17,9 +17,9 @@ it('shows a job that runs on the leader of its election', async () => {
     module: (node) => ({ imports: [node], providers: [Reports, { provide: Ledger, useValue: ledger }] }),
   });
   try {
-    const reports = cluster.nodes.map((node) => node.get(Reports));
     await cluster.eventually('one node leads', () => ledger.warmUp.mock.calls.length > 0);
-    await Promise.all(reports.map((report) => report.nightly()));
+    const follower = cluster.nodes.find(({ leadership }) => !leadership.election('reports').isLeader());
+    await cluster.finish(follower!.get(Reports).nightly());
     expect(ledger.warmUp).toHaveBeenCalledTimes(1);
     expect(ledger.writeReport.mock.calls).toEqual([[expect.any(Number)]]);
   } finally {

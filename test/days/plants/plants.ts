@@ -15,6 +15,7 @@ export interface Plant {
 
 const NEST = 'core/src/nest';
 const CRON_JOB = `${NEST}/crons/running/cron-job.ts`;
+const TIMER_JOB = `${NEST}/triggers/timer-job.ts`;
 const TIMER_JOBS = `${NEST}/triggers/timer-jobs.ts`;
 const LISTENER = `${NEST}/triggers/listener.ts`;
 const RETRIES = 'protocol/src/jobs/retries.ts';
@@ -420,14 +421,14 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 11,
   },
   'a tick between two leaders is dropped': {
-    file: TIMER_JOBS,
-    from: 'threshold || Infinity',
+    file: TIMER_JOB,
+    from: 'this.measurePatience()',
     to: 'PLANTED ? 500 : $&',
     fault: 'a tick of a @Cron() is skipped',
     seed: 111,
   },
   'an interrupted run of a @Cron() is repeated': {
-    file: TIMER_JOBS,
+    file: TIMER_JOB,
     from: "guarantee: 'atMostOnce'",
     to: "guarantee: PLANTED ? undefined : 'atMostOnce'",
     fault: 'a tick of a @Cron() starts twice',
@@ -441,9 +442,9 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 40,
   },
   'an @Interval() begins anew on each node': {
-    file: TIMER_JOBS,
+    file: TIMER_JOB,
     from: 'const isOff = ',
-    to: 'if (PLANTED && label.includes("round")) restedUntil = findStart() + 59_000; $&',
+    to: 'if (PLANTED && timer.label.includes("round")) this.restedUntil = this.toClock(timer.since) + 59_000; $&',
     fault: 'an @Interval() loses its rate',
     seed: 41,
   },

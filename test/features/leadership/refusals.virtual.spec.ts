@@ -56,6 +56,11 @@ it.each([
     /Service.mail.*request\(LEADER\).*otherwise: 'throw'.*otherwise: 'skip'/,
   ],
   [
+    '@OnClusterMessage() with forward, which would run a published message once for each node',
+    () => define('mail', OnClusterMessage('paid'), LeaderOnly({ forward: true })),
+    /Service.mail.*request\(LEADER\)/,
+  ],
+  [
     '@OnClusterMessage() in an election by name',
     () => define('mail', OnClusterMessage('paid'), LeaderOnly('mails')),
     /Service.mail.*forward: true.*call the method.*otherwise: 'skip'/,

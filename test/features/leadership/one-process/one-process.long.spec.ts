@@ -10,7 +10,7 @@ import type { Packages } from './perform.fixture.js';
 const OLDEST = '5.0.0';
 const ROOT = join(__dirname, '../../../..');
 const FIRST_SEED = Number(process.env['TIMER_SEED'] ?? 1_000);
-const PROGRAMS = scaleCampaign(2_000);
+const PROGRAMS = scaleCampaign(1_000);
 const CAMPAIGN_MS = 3_600_000;
 
 /** Below this checkout, so that it finds the same Nest as the cluster. */

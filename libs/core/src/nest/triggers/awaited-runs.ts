@@ -41,7 +41,7 @@ export class AwaitedRuns {
     const releases = this.listElections().map((election) => election.abortCalledWork());
     if (await holdsWithin(LINGER_MS, () => this.listElections().length === 0, this.runtime)) return;
     new TextLogger('ClusterLeadership').warn(
-      `a cron job with waitForCompletion still runs ${LINGER_MS / 1_000} s after its signal aborted. It goes on, but this node no longer leads`,
+      `a cron job with waitForCompletion still runs ${LINGER_MS / 1_000} s after its signal aborted. It goes on, but this node no longer leads. Make the run end on its signal`,
     );
     for (const release of releases) release?.();
   }

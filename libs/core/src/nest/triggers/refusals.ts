@@ -42,7 +42,7 @@ function findProblem(name: PropertyKey, method: object, awaitsLeader: boolean): 
   if (otherwiseOf(method) !== undefined) return undefined;
   if (isLocalListener(method) && !hasSubscription(method, 'forward'))
     return `has @OnEvent() and @LeaderOnly(), so the events of the other nodes would be lost. If one node emits each event, pass { forward: true } to @LeaderOnly(). If every node emits it, pass { otherwise: 'skip' }`;
-  if (hasSubscription(method, 'message') && !hasSubscription(method, 'forward'))
+  if (hasSubscription(method, 'message'))
     return `has @OnClusterMessage() and @LeaderOnly(), so a message that is published between two leaders would be lost. ${adviseRequest(method)}. If messages may be lost, pass { otherwise: 'skip' }`;
   const own = subscriptionsOf(method).find((each) => isOwnEvent(each.type) && !beginsOwnTerm(each, method));
   if (own?.type.endsWith('Lost'))

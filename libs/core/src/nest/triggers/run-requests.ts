@@ -90,7 +90,7 @@ export class RunRequests implements TimerCalls {
       const { instance, method, label } = timed;
       let topic = `nest-cluster:run:${label}`;
       while (bus.handlers.topics.includes(topic)) topic += '+';
-      const answers = new RunAnswers(timed, topic, () => this.findElection(timed), parts);
+      const answers = new RunAnswers(timed, topic, () => this.findElection(timed.method), parts);
       const target: Target = { timed, topic, answers, startCalls: 0, waiting: 0, shared: new Map() };
       this.targets.set(instance, new Map(this.targets.get(instance)).set(declarationOf(method), target));
       const answer = (message: ClusterMessage): Promise<RunAnswer> =>
@@ -124,14 +124,14 @@ export class RunRequests implements TimerCalls {
     return this.targets.get(instance)?.get(declarationOf(method));
   }
 
-  private findElection({ method }: TimedMethod): Leadership {
+  private findElection(method: object): Leadership {
     return electionOf(method, this.leadership) ?? this.leadership;
   }
 
   /** Counts the call if it comes from a bootstrap hook. */
   private findCause(target: Target): Cause | undefined {
     const source = findSource(currentOrigin());
-    if (source) return { type: 'source', source, token: this.findElection(target.timed).lastToken };
+    if (source) return { type: 'source', source, token: this.findElection(target.timed.method).lastToken };
     if (this.node.isOpen || this.node.shutdown.hasBegun) return undefined;
     target.startCalls = Math.min(target.startCalls + 1, START_CALLS_MAX);
     return { type: 'start', index: target.startCalls, ageMs: this.starts.ageMs };
@@ -139,7 +139,7 @@ export class RunRequests implements TimerCalls {
 
   private ask(target: Target, fires: boolean, hasPromise: boolean): Promise<void> {
     const { isOpen, shutdown, state } = this.node;
-    const election = this.findElection(target.timed);
+    const election = this.findElection(target.timed.method);
     const cause = this.findCause(target);
     const source = cause?.type === 'source' ? cause.source : undefined;
     const isLed = election.leader !== null && !election.isLastLeader;
@@ -161,7 +161,7 @@ export class RunRequests implements TimerCalls {
   /** The name of the leader, if it has the method and this node may ask it. */
   private findLeader({ timed, topic }: Target): string | undefined {
     const { node, bus } = this;
-    const name = this.findElection(timed).leader?.name;
+    const name = this.findElection(timed.method).leader?.name;
     const mayAsk = node.isOpen && node.running?.data.isMember === true;
     return mayAsk && name !== undefined && bus.handlersOf(topic).includes(name) ? name : undefined;
   }
