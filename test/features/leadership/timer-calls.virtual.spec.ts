@@ -5,10 +5,12 @@ import { Cron, Interval, SchedulerRegistry } from '@nestjs/schedule';
 import {
   ClusterBus,
   ClusterEvents,
+  ClusterLocks,
   LeaderOnly,
   OnClusterMessage,
   OnEveryNode,
   OnNodeDown,
+  OnStoreWritten,
   type HandlerFailedEvent,
 } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
@@ -153,10 +155,52 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     expect(runs).toBe(1);
   });
 
-  it('a subscriber of the store gives one run', async () => {
-    const { cluster, follower } = await start();
-    for (const node of cluster.nodes) node.store.subscribe('order', () => node.get(Reports).send());
+  it('a subscriber of the store gives one run, however late the leader is', async () => {
+    const { cluster, leader, follower } = await start();
+    for (const node of cluster.nodes)
+      node.store.subscribe('order', async () => {
+        if (node === leader) await stage.sleep(4_000);
+        await node.get(Reports).send();
+      });
     await cluster.finish(follower.store.set('order', 1));
+    await cluster.advance(5_000);
+    expect(runs).toBe(1);
+  });
+
+  it.each([0, 30_000])('a timer under a lock with a waitMs of %i gives one run', async (waitMs) => {
+    const { cluster, leader } = await start();
+    for (const node of [...stage.followers, leader]) {
+      const send = (): Promise<void> =>
+        node
+          .get(Reports)
+          .send()
+          .then(() => stage.sleep(2_000));
+      const tick = (): void => void outcomeOf(node.get(ClusterLocks).run('report', send, { waitMs }));
+      node.get(SchedulerRegistry).addTimeout('locked', setTimeout(tick, 1_000));
+      await cluster.advance(300);
+    }
+    await cluster.advance(10_000);
+    expect(runs).toBe(1);
+  });
+
+  it('a listener whose call passes the leader of another election gives one run', async () => {
+    class Listener extends Caller {
+      @OnStoreWritten('order')
+      hear(): Promise<void> {
+        return this.bill();
+      }
+
+      @LeaderOnly('billing', { otherwise: 'skip' })
+      async bill(): Promise<void> {
+        await this.reports.send();
+      }
+    }
+    const { cluster, leader } = await start(Listener);
+    leader.leadership.election('billing').standBack(true);
+    await cluster.eventually('a follower leads billing', () =>
+      stage.followers.some(({ leadership }) => leadership.election('billing').isLeader()),
+    );
+    await cluster.finish(leader.store.set('order', 1));
     await cluster.advance(5_000);
     expect(runs).toBe(1);
   });
@@ -173,6 +217,10 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     leader.get(ClusterBus).send(follower.name, 'refresh', 2);
     await cluster.advance(5_000);
     expect(runs).toBe(2);
+    leader.get(ClusterBus).publish('refresh', 1);
+    leader.get(ClusterBus).send(follower.name, 'refresh', 1);
+    await cluster.advance(5_000);
+    expect(runs).toBe(4);
   });
 
   checkRule(
@@ -220,7 +268,7 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
   });
 });
 
-it('L14: an event for @OnEveryNode() that a follower emits gives one run', async () => {
+it('L14: an event for @OnEveryNode() that a follower emits gives one run, and so does a call of its listener', async () => {
   class Listener extends Caller {
     @OnEvent('changed')
     @OnEveryNode()
@@ -236,4 +284,6 @@ it('L14: an event for @OnEveryNode() that a follower emits gives one run', async
   stage.followers[0]!.get(EventEmitter2).emit('changed');
   await cluster.advance(5_000);
   expect(runs).toBe(1);
+  await cluster.finish(stage.followers[0]!.get(Listener).refresh());
+  expect(runs).toBe(2);
 });

@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 
 export type TimerKind = 'cron' | 'interval' | 'timeout';
 
-export type CallOrigin =
+type Trigger =
   /** A timer with a decorator. */
   | { readonly kind: 'decorated'; readonly noteWork?: NoteWork }
   /** A timer that the application has added to `SchedulerRegistry`. */
@@ -13,10 +13,14 @@ export type CallOrigin =
   /** A handler of a message, which may have been published or sent to this node alone. */
   | { readonly kind: 'message'; readonly name: string; readonly describe: () => string };
 
+/** `within` is the election or the lock that has let only this node go on. */
+export type CallOrigin = Trigger & { readonly within?: object };
+
 /** Told when the call does leader work in this election. */
 type NoteWork = (election: object) => void;
 
 const storage = new AsyncLocalStorage<CallOrigin>();
+const sharing = new AsyncLocalStorage<true>();
 let isNeeded = false;
 
 /** Until an application asks for origins, its events and messages do not pay for them. */
@@ -27,6 +31,21 @@ export function trackOrigins(): void {
 /** `act`, and all that it starts, comes from this origin. */
 export function runFrom<Result>(origin: CallOrigin, act: () => Result): Result {
   return isNeeded ? storage.run(origin, act) : act();
+}
+
+/** The other replicas have the timer or listener too, but this election or lock keeps them from `act`. */
+export function runAlone<Result>(within: object, act: () => Result): Result {
+  const origin = currentOrigin();
+  return origin ? storage.run({ ...origin, within }, act) : act();
+}
+
+/** `act` delivers an event of the emitter that all nodes get. */
+export function runShared<Result>(act: () => Result): Result {
+  return isNeeded ? sharing.run(true, act) : act();
+}
+
+export function isSharedEvent(): boolean {
+  return isNeeded && sharing.getStore() === true;
 }
 
 export function currentOrigin(): CallOrigin | undefined {

@@ -1,4 +1,5 @@
 /** Sees the events of an `EventEmitter2` that match a pattern. It adds no listener, which `emit()` and `emitAsync()` would count. */
+import { runShared } from '../call-origin.js';
 
 /** What is used of `EventEmitter2`, which this package does not import. */
 export interface Emitter {
@@ -42,14 +43,14 @@ export class EmitterTap {
       const original = emitter[name].bind(emitter);
       emitter[name] = (...args) => {
         // The emitter reports its own changes by these.
-        if (args[0] !== 'newListener' && args[0] !== 'removeListener') this.match(args);
-        return original(...args);
+        const isShared = args[0] !== 'newListener' && args[0] !== 'removeListener' && this.match(args);
+        return isShared ? runShared(() => original(...args)) : original(...args);
       };
     }
   }
 
-  private match(args: unknown[]): void {
+  private match(args: unknown[]): boolean {
     const [event] = args;
-    if (typeof event === 'string' || Array.isArray(event)) this.matcher?.emit(...args);
+    return (typeof event === 'string' || Array.isArray(event)) && this.matcher?.emit(...args) === true;
   }
 }

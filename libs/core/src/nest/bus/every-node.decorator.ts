@@ -1,5 +1,5 @@
 /** The decorator for a listener of Nest's `EventEmitter2` that needs the events of all nodes. */
-import { runFrom } from '../call-origin.js';
+import { isSharedEvent, runFrom } from '../call-origin.js';
 import { handles } from '../events/handler.decorators.js';
 import { classNameOf, copyIdentity, declareMethod } from '../methods.js';
 
@@ -24,8 +24,9 @@ import { classNameOf, copyIdentity, declareMethod } from '../methods.js';
 export const OnEveryNode = (): MethodDecorator => (target, key, descriptor) => {
   handles({ type: 'everyNode' })(target, key, descriptor);
   const method = descriptor.value as (...args: unknown[]) => unknown;
-  // On the emitting node, only the method itself knows that all nodes get this call (L14).
+  // On the emitting node, the event also reaches listeners that are only there. The application may call this method too (L14).
   const marked = function (this: object | undefined, ...args: unknown[]): unknown {
+    if (!isSharedEvent()) return method.apply(this, args);
     const name = `${classNameOf(this ?? target)}.${String(key)}()`;
     return runFrom({ kind: 'listener', name, type: 'everyNode' }, () => method.apply(this, args));
   };

@@ -6,6 +6,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority, ClusterError, type NodeInfo } from '@nest-cluster/protocol';
 import { EVENTS, STARTING_TOPIC, withBuffers } from '../../planes/index.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
+import { runShared } from '../call-origin.js';
 import { HandlerExplorer, type HandlerEnds, type HandlerTarget } from '../events/handler.explorer.js';
 import { ApplicationFilters } from '../http/application-filters.js';
 import type { Leadership } from '../leadership/leadership.js';
@@ -87,7 +88,7 @@ export class SharedEvents {
       );
       const call = bus.gate.guard(({ body }) => {
         const args = listeners.readArguments(body);
-        return args && callMethod(instance, name, args);
+        return args && runShared(() => callMethod(instance, name, args));
       });
       const subscription = { type: 'message', topic, concurrency: CONCURRENCY } as const;
       const handler = topicHandler(subscription, this.leadership, label, call, bus.events);

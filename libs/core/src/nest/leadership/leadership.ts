@@ -36,6 +36,7 @@ import { HOLDS_WORK } from './holds-work.js';
 import { StartGate } from '../node/start-gate.js';
 import { holdsWithin } from '../with-timeout.js';
 import { callHeld } from '../application-call.js';
+import { runAlone } from '../call-origin.js';
 import { messageOf } from '../../ports/unknown-value.js';
 
 /** Longest time for which running calls delay a handover, in milliseconds. New ones wait meanwhile, and have timeouts. */
@@ -317,7 +318,7 @@ export abstract class Leadership {
       piece,
       () =>
         callHeld(
-          () => work((kind === 'run' ? term : piece).signal, piece.token),
+          () => runAlone(this, () => work((kind === 'run' ? term : piece).signal, piece.token)),
           piece,
           again,
           finish,

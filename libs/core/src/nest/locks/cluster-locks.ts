@@ -8,6 +8,7 @@ import { checkKey, Samples, StoreValue, type ListedRegister } from '../../planes
 import type { Durations } from '../../ports/durations.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
+import { runAlone } from '../call-origin.js';
 import type { Cluster } from '../cluster.js';
 import { Decisions } from '../coordination/decisions.js';
 import { watchAbort } from '../coordination/run-waits.js';
@@ -157,7 +158,10 @@ export class ClusterLocks {
       const lock = await traced('lock wait', {}, () => this.wait(claim));
       if (typeof lock === 'string') throw this.taken(lock, claim.request);
       const fence: Fence = { check: () => claim.checkHeld() };
-      const result = runWork(this, lock, () => traced('lock hold', {}, () => work(lock)), fence);
+      const perform = (): Promise<Result> => traced('lock hold', {}, () => work(lock));
+      // Replicas that wait for the lock all get their turn (L14).
+      const isAlone = claim.request.waitMs === 0;
+      const result = runWork(this, lock, isAlone ? () => runAlone(this, perform) : perform, fence);
       claim.work = result;
       let hasFailed = true;
       try {

@@ -28,6 +28,9 @@ interface Group {
   readonly deliveries: Map<StoreListener, Delivery<StoreEvent>>;
 }
 
+const nameListener = ({ name }: StoreListener, pattern: string): string =>
+  `listener ${name || '(anonymous)'} for ${pattern}`;
+
 @Injectable()
 export class StoreSubscriptions {
   private readonly logger = new TextLogger('ClusterStore');
@@ -68,6 +71,13 @@ export class StoreSubscriptions {
       groups.delete(pattern);
     }
     return wasThere;
+  }
+
+  /** Whether a listener has this label, which is the same on all nodes. */
+  has(label: string): boolean {
+    for (const [pattern, { deliveries }] of [...this.exact, ...this.patterns])
+      for (const listener of deliveries.keys()) if (nameListener(listener, pattern) === label) return true;
+    return false;
   }
 
   /** Calls `make` only if the key has a listener. */
@@ -114,7 +124,7 @@ export class StoreSubscriptions {
   }
 
   private deliveryTo(pattern: string, listener: StoreListener): Delivery<StoreEvent> {
-    const label = `listener ${listener.name || '(anonymous)'} for ${pattern}`;
+    const label = nameListener(listener, pattern);
     const call = (event: StoreEvent): unknown =>
       runFrom({ kind: 'listener', name: label, type: event.type }, () => listener(event));
     const delivery = new Delivery<StoreEvent>(call, {

@@ -72,13 +72,14 @@ export class RunAnswers {
     const { fires, hasCaller, cause } = body;
     const isOwn = from === self;
     const isOfTerm = (): boolean => cause?.type === 'source' && cause.token === election.token;
-    if (cause?.type === 'source' && !isOwn) await this.repeated.awaitOwnCall(cause.source, isOfTerm());
+    if (cause?.type === 'source' && !isOwn) await this.repeated.awaitOwnCall(cause.source, isOfTerm(), from);
     // The hooks of this node may still make the same call (N10).
     if (!this.parts.node.isOpen) return { type: 'refused' };
     const { call, fire = call } = this.timed;
     const attempt = election.serve(async (_signal, token) => {
       if (cause?.type === 'start' && !this.admitStart(cause)) return;
-      if (cause?.type === 'source' && !this.repeated.admit(cause.source, token, isOfTerm(), isOwn)) return;
+      if (cause?.type === 'source' && !this.repeated.admit(cause.source, token, isOfTerm(), from, isOwn))
+        return;
       await endOf(fires ? fire() : call());
     });
     if (!attempt.isDone) return { type: 'refused' };

@@ -21,6 +21,7 @@ import { electionNameOf, electionOf, otherwiseOf } from '../leadership/leader-on
 import type { Leadership } from '../leadership/leadership.js';
 import { declarationOf, type Declaration } from '../methods.js';
 import { LocalNode } from '../node/local-node.js';
+import { StoreSubscriptions } from '../store/store-subscriptions.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import type { NestScheduler } from './nest-scheduler.js';
@@ -64,6 +65,7 @@ export class RunRequests implements TimerCalls {
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(StartRuns) private readonly starts: StartRuns,
+    @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
@@ -82,7 +84,7 @@ export class RunRequests implements TimerCalls {
       closing: this.closing.signal,
       hasSource: ({ kind, name }) =>
         kind === 'listener'
-          ? this.listeners.has(name)
+          ? this.listeners.has(name) || this.subscriptions.has(name)
           : kind === 'decorated' || (kind !== 'message' && scheduler.has(kind, name)),
       report: (timed, error) => this.report(timed, error),
     };
@@ -130,8 +132,9 @@ export class RunRequests implements TimerCalls {
 
   /** Counts the call if it comes from a bootstrap hook. */
   private findCause(target: Target): Cause | undefined {
-    const source = findSource(currentOrigin());
-    if (source) return { type: 'source', source, token: this.findElection(target.timed.method).lastToken };
+    const election = this.findElection(target.timed.method);
+    const source = findSource(currentOrigin(), election);
+    if (source) return { type: 'source', source, token: election.lastToken };
     if (this.node.isOpen || this.node.shutdown.hasBegun) return undefined;
     target.startCalls = Math.min(target.startCalls + 1, START_CALLS_MAX);
     return { type: 'start', index: target.startCalls, ageMs: this.starts.ageMs };
@@ -224,9 +227,9 @@ export class RunRequests implements TimerCalls {
   }
 }
 
-/** Undefined for an event that only this node gets. */
-function findSource(origin: CallOrigin | undefined): Source | undefined {
-  if (origin === undefined) return undefined;
+/** Undefined for an event that only this node gets, and for a call that the leader of this election may never come to make. */
+function findSource(origin: CallOrigin | undefined, election: Leadership): Source | undefined {
+  if (origin === undefined || (origin.within ?? election) !== election) return undefined;
   switch (origin.kind) {
     case 'decorated':
       return { kind: origin.kind, name: '' };
