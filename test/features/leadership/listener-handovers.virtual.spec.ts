@@ -203,6 +203,35 @@ describe.each(BACKENDS)('L11: the only node with a listener on the %s', (backend
     expect([new Set(done).size, done.length]).toEqual([1_505, 1_505]);
   });
 
+  it.each([
+    ['stops at once', false],
+    ['is lost', true],
+  ])('misses no entry if it is new, and %s before its first term', async (_, isLost) => {
+    let providers: Provider[] = [];
+    const { cluster, worker, api, awaitLead } = await startWorker(backend, () => providers);
+    await worker.stop();
+    await write(api, ['item:0'], 'old');
+    providers = [Search];
+    await worker.start();
+    await cluster.finish(worker.store.whenReady());
+    await write(api, ['item:1'], 'up');
+    if (isLost) {
+      await cluster.advance(3_000);
+      cluster.split(
+        cluster.nodes.filter((node) => node !== worker).map(({ name }) => name),
+        [worker.name],
+      );
+    }
+    await worker.stop();
+    cluster.heal();
+    await write(api, ['item:2'], 'down');
+    await cluster.advance(30_000);
+    expect(begun).toEqual([]);
+    await worker.start();
+    await awaitLead();
+    expect(done).toEqual(['item:1=up', 'item:2=down']);
+  });
+
   it('gets no old entries with a new listener', async () => {
     let providers: Provider[] = [];
     const { worker, api, awaitLead } = await startWorker(backend, () => providers);

@@ -61,6 +61,7 @@ export class Listener {
   private term: ListenerTerm | undefined;
   private handover: BacklogHandover | undefined;
   private reviews: Cancel | undefined;
+  private creating: Promise<void> | undefined;
   /** The monotonic time since which this listener has got each change of the store. */
   private copiedAt: number | undefined;
   private agedAt = 0;
@@ -146,6 +147,7 @@ export class Listener {
     this.hasMetFormer ||= this.exchange.hasFormerPeer;
     this.position.noteCopy();
     this.term?.keepPosition();
+    this.beginReviews();
   }
 
   enterAgain(): void {
@@ -184,7 +186,12 @@ export class Listener {
   async drain(timeoutMs: number): Promise<void> {
     const isDone = (): boolean =>
       this.backlog.size === 0 || !mayWork(this.election) || this.exchange.hasPeers;
-    await holdsWithin(timeoutMs, isDone, this.parts.runtime);
+    const { runtime } = this.parts;
+    const created = this.createPosition();
+    await Promise.all([
+      holdsWithin(timeoutMs, isDone, runtime),
+      created && settlesWithin(Math.min(timeoutMs, 2 * ANSWER_MS), created, runtime),
+    ]);
   }
 
   /** The offers begin while the work of this node ends, which may take all the time. */
@@ -197,13 +204,10 @@ export class Listener {
 
   async endHandover(timeoutMs: number): Promise<void> {
     const { handover, exchange, losses } = this;
-    const { runtime, offers } = this.parts;
+    const { runtime } = this.parts;
     if (handover === undefined) return;
     const deadline = runtime.mono() + Math.max(timeoutMs, ANSWER_MS);
-    // Another name or release goes on without this position, so a later return must not replay what lies behind it.
-    const isSuperseded =
-      exchange.hasFormerPeer || [...offers.listOfferers()].some((other) => this.isRenamedOn(other));
-    const discarded = isSuperseded && settlesWithin(ANSWER_MS, this.position.discard(), runtime);
+    const discarded = this.isSuperseded && settlesWithin(ANSWER_MS, this.position.discard(), runtime);
     exchange.refuseOffers();
     await holdsWithin(timeoutMs - ANSWER_MS, () => !handover.isBehind || !exchange.hasPeers, runtime);
     this.dropViews();
@@ -223,6 +227,26 @@ export class Listener {
 
   private get hasOtherLeader(): boolean {
     return this.election.leader !== null && !this.election.isLastLeader;
+  }
+
+  /** Another name or release goes on without this position, so a later term must not replay what lies behind it. */
+  private get isSuperseded(): boolean {
+    const others = [...this.parts.offers.listOfferers()];
+    return this.exchange.hasFormerPeer || others.some((other) => this.isRenamedOn(other));
+  }
+
+  private get needsPosition(): boolean {
+    const { position, election, copiedAt, hasMetFormer } = this;
+    return position.mayBeMissing && copiedAt !== undefined && !hasMetFormer && !election.holdsWork;
+  }
+
+  /** A leader without the listener yields only after a while, and all nodes that have it may end before that. */
+  private createPosition(): Promise<void> | undefined {
+    if (!this.needsPosition || !this.parts.node.running?.data.isMember || this.isSuperseded) return undefined;
+    return (this.creating ??= this.position
+      .create()
+      .catch(() => undefined)
+      .finally(() => (this.creating = undefined)));
   }
 
   private dropViews(): void {
@@ -307,7 +331,10 @@ export class Listener {
     const { backlog, election } = this;
     const { leader } = election;
     this.reviewLosses();
+    // The listeners of the other nodes may arrive after the store.
+    if (this.parts.runtime.mono() >= (this.copiedAt ?? Infinity) + OFFER_MS) void this.createPosition();
     if (backlog.size === 0) {
+      if (this.needsPosition) return;
       this.reviews?.();
       return void (this.reviews = undefined);
     }

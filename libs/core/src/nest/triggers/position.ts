@@ -27,6 +27,8 @@ export class Position {
   private late: Set<string> | undefined;
   private floor = Infinity;
   private isDirty = false;
+  /** This node has found, created, opened or discarded the record. */
+  private isSettled = false;
   /** A write that is repeated after a conflict must not undo a later one. */
   private latest: PositionRecord | null = null;
 
@@ -43,6 +45,11 @@ export class Position {
     return this.late !== undefined;
   }
 
+  /** The listener may have no record yet. */
+  get mayBeMissing(): boolean {
+    return !this.isSettled && this.patterns.length > 0;
+  }
+
   /** This node has copied the store, and sees its changes from now on. */
   noteCopy(): void {
     this.foundUntil = this.positions.readTime(SKEW_MS) ?? Infinity;
@@ -57,6 +64,17 @@ export class Position {
     this.isDirty = true;
   }
 
+  /** Gives a new listener its first position, which no term may ever store. The next call repeats a write that fails. */
+  async create(): Promise<void> {
+    let exists = false;
+    await this.positions.records.change(this.key, (value) => {
+      const record = value === undefined && this.mayBeMissing ? this.describe() : undefined;
+      exists = (value ?? record) !== undefined;
+      return record;
+    });
+    this.isSettled ||= exists;
+  }
+
   /** Passes on the unfinished entries that this node has found, oldest first. Without a valid position, there are none. */
   async open(term: AbortSignal, isTrusted: boolean, take: (change: EventChange) => void): Promise<void> {
     const needsReplay = isTrusted && this.patterns.length > 0 && this.foundUntil !== undefined;
@@ -64,6 +82,7 @@ export class Position {
     if (term.aborted) return;
     if (stored) for (const change of this.listUnfinished(stored)) take(change);
     [this.foundUntil, this.late, this.floor, this.isDirty] = [undefined, new Set(), Infinity, true];
+    this.isSettled = true;
   }
 
   close(): void {
@@ -72,7 +91,8 @@ export class Position {
 
   /** The last position of a term is stored in any case, so that a wider pattern of the next deploy finds no old entries behind it. */
   async save(isLast = false): Promise<void> {
-    const record = this.patterns.length > 0 && (this.isDirty || isLast) ? this.describe() : undefined;
+    const isDue = this.isOpen && this.patterns.length > 0 && (this.isDirty || isLast);
+    const record = isDue ? this.describe() : undefined;
     if (record === undefined) return;
     [this.latest, this.isDirty] = [record, false];
     try {
@@ -84,7 +104,7 @@ export class Position {
   }
 
   discard(): Promise<void> {
-    this.latest = null;
+    [this.latest, this.isSettled] = [null, true];
     this.close();
     return this.positions.records.change(this.key, () => null);
   }
@@ -101,20 +121,21 @@ export class Position {
   private describe(): PositionRecord | undefined {
     const { backlog, positions } = this;
     const now = positions.readTime(-SKEW_MS);
-    if (this.late === undefined || now === undefined) return undefined;
+    if (now === undefined) return undefined;
     let limit = Infinity;
     for (const { subject } of backlog.listLatest())
       limit = Math.min(limit, (positions.readTimeOf(keyOfSubject(subject) ?? '') ?? Infinity) - 1);
     // Going back takes a look at all keys. An overfull list may have moved the floor ahead, and an engine may have lost writes.
     const keepsFloor = this.floor <= (positions.readTime(0) ?? now);
     const least = Math.min(limit, keepsFloor ? Math.max(now, this.floor) : now);
-    const late = this.listAfter(least, least < this.floor ? this.listKeys() : this.late);
+    const late = this.listAfter(least, least < this.floor || !this.late ? this.listKeys() : this.late);
     const finished = late.filter(([key]) => !backlog.has(subjectOfKey(key)));
     const timed = finished.filter(([, time]) => time < Infinity);
     const upTo = Math.min(limit, timed.at(-DONE_MAX - 1)?.[1] ?? least);
     const ephemeral = finished.slice(timed.length);
     const hasEphemeral = ephemeral.length <= DONE_MAX;
-    [this.floor, this.late] = [upTo, new Set(late.flatMap(([key, time]) => (time > upTo ? key : [])))];
+    if (this.isOpen)
+      [this.floor, this.late] = [upTo, new Set(late.flatMap(([key, time]) => (time > upTo ? key : [])))];
     const done = [
       ...timed.filter(([, time]) => time > upTo).slice(-DONE_MAX),
       ...(hasEphemeral ? ephemeral : []),
