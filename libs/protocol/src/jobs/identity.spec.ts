@@ -3,6 +3,7 @@ import { findPredecessor, ROLLING_MS, withKinds, withoutWait } from './identity.
 import type { CronRecord } from './cron-record.js';
 import { emptyRecord } from './record-timing.js';
 import type { NodeOffer } from './placement.js';
+import { runStateOf } from './states.js';
 
 const EMPTY = emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, 0);
 
@@ -92,4 +93,15 @@ it.each([
   { report: { missed: { count: 1, since: 5 }, owner: 'gone', at: 9 } },
 ])('a renamed job takes over what the former one has yet to report: %j (C4)', (open) => {
   expect(withoutWait({ ...EMPTY, follows: 'old' }, { ...EMPTY, ...open }, null)).toMatchObject(open);
+});
+
+it.each([
+  ['interrupted', 'has begun since', { owner: 'gone' }],
+  ['postponed', 'still waits at its gate', { owner: 'gone', waitingOwner: 'gone' }],
+  ['postponed', 'has no node', { owner: null, retryAt: 8 }],
+])('a renamed job takes a postponed run over as %s if it %s (C4)', (state, _what, claim) => {
+  const tick = { scheduledAt: 5, isManual: false, missed: 0, attempt: 1, node: 'shop1', startedAt: 9 };
+  const former = { ...EMPTY, run: { ...tick, postponedAt: 5, postponedTo: 8, ...claim } };
+  const { run } = withoutWait({ ...EMPTY, follows: 'old' }, former, null);
+  expect(run && runStateOf(run)).toBe(state);
 });

@@ -129,6 +129,12 @@ export function hasWaitNote({ owner, waitingOwner }: StoredRun): boolean {
   return owner === waitingOwner;
 }
 
+/** The run as a copy of its record has it, where its owner records no end. A method that may have begun is no longer postponed. */
+export function withoutOwner(run: StoredRun): StoredRun {
+  const { postponedAt: _since, postponedTo: _until, ...begun } = run;
+  return { ...(isClaimed(run) && !hasWaitNote(run) ? begun : run), owner: null };
+}
+
 /** Another call has replaced the schedule of this run by one that lacks its tick. */
 export function isWithdrawn(record: CronRecord, run: StoredRun): boolean {
   return Boolean(run.isReplaced && !record.renewedFrom && !run.isStillDue);

@@ -1,6 +1,12 @@
 /** The records of jobs and schedules in an export (R8). The data of a schedule is a value there, and not its bytes. */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, STORE_DEFAULTS, type CronRecord, type JobRegister } from '@nest-cluster/protocol';
+import {
+  ClusterError,
+  STORE_DEFAULTS,
+  withoutOwner,
+  type CronRecord,
+  type JobRegister,
+} from '@nest-cluster/protocol';
 import { checkKey, StoreValue } from '../../../planes/index.js';
 import { isRecord, messageOf } from '../../../ports/unknown-value.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
@@ -155,7 +161,7 @@ function recordOf({ key, value }: Item): CronRecord {
   if (!/^(cron:|schedule:[^/]+\/)./s.test(key) || !isCronRecord(record))
     throw invalidFile('has a damaged record of a job; export or copy it again');
   checkKey(idOf(key), STORE_DEFAULTS.keyBytesMax);
-  return { ...record, run: record.run && { ...record.run, owner: null } };
+  return { ...record, run: record.run && withoutOwner(record.run) };
 }
 
 /** The checker reports a damaged item, with its key. */
