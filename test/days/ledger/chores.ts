@@ -9,6 +9,8 @@ import { groupBy, type Journal } from './journal.js';
 const PROMPT_MS = 2_000;
 /** A node has compared its clock with the others after this time. */
 const COMPARE_MS = 5_000;
+/** A node follows its own clock while that differs by less than this from the others. */
+const TOLERANCE_MS = 1_000;
 /** The longest delay before a task is called again. */
 const RESTART_MS = 30_000;
 
@@ -61,6 +63,7 @@ function measureLead(journal: Journal, at: number): number {
   const isOutvoted =
     skew !== undefined &&
     skew.pid !== 0 &&
+    Math.abs(skew.byMs) >= TOLERANCE_MS + journal.story.setup.latencyMs &&
     isSteady(journal, skew.at, at, skew) &&
     listWorking(journal, skew.at - COMPARE_MS, at).length + Number(hasEngine(journal.story.setup)) >= 3;
   return isOutvoted ? 0 : measureSkew(journal, at);

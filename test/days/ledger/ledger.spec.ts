@@ -284,6 +284,20 @@ describe('on a day with chores', () => {
   });
 
   it.each([
+    [957, false],
+    [1_000, true],
+  ])('judges a tick that is early by a clock %i ms ahead as a fault: %s', (byMs, isFault) => {
+    const lines: Line[] = [
+      [1, { type: 'launched', name: 'b', isApi: false, ...code }, 2],
+      [1, green, 2],
+      ...lead(1, 5),
+      [14, { type: 'skewed', byMs, until: 50_000 }],
+      step(20 - byMs / 1_000, 'chime'),
+    ];
+    expect(judge(lines, [], 17).includes('a tick of a @Cron() starts twice, or early')).toBe(isFault);
+  });
+
+  it.each([
     [false, 'b'],
     [true, 'c'],
   ])('judges a second call as causeless: %s, while %s starts after a crash of b', (isCauseless, name) => {
