@@ -72,10 +72,14 @@ it('a module with a strategy in code has a job that only the leader runs, and a 
   const cluster = await ClusterTestingModule.start({ time: 'virtual', application: WholeModule });
   try {
     printed.mockClear();
-    for (const node of cluster.nodes) {
-      node.get(Invoices).send();
+    cluster.nodes
+      .find(({ isLeader }) => !isLeader)!
+      .get(Invoices)
+      .send();
+    expect(printed).not.toHaveBeenCalled();
+    for (const node of cluster.nodes)
       expect(await node.get(HealthController).ready()).toMatchObject({ status: 'ok' });
-    }
+    await cluster.eventually('the leader has run it', () => printed.mock.calls.length > 0);
     expect(printed.mock.calls).toEqual([['sending the invoices']]);
   } finally {
     await cluster.close();
