@@ -7,4 +7,8 @@ export interface Difference {
 }
 
 /** Such as `{ example: 'test/docs/leadership.spec.ts: starts the poller', step: 'You poll in a leader-only method' }`. */
-export const DIFFERENCES: readonly Difference[] = [];
+export const DIFFERENCES: readonly Difference[] = [
+  'test/docs/elections.spec.ts: shows a job that runs on the leader of its election',
+  'test/docs/examples.virtual.spec.ts: a module with a strategy in code has a job that only the leader runs',
+  'test/docs/on-an-engine.virtual.spec.ts: elections (long) shows a job that runs on the leader of its election',
+].map((example) => ({ example, step: 'Each such call is now a run of its own.' }));
