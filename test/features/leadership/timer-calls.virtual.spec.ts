@@ -15,6 +15,7 @@ import {
 } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { CronJob } from 'cron';
+import { filter, take } from 'rxjs';
 import { checkRule, outcomeOf, replaceMethod } from '../store/rules.fixture.js';
 import { BACKENDS, stage, VIRTUAL_TIMERS } from './leader-work.fixture.js';
 
@@ -35,6 +36,30 @@ class Reports {
 @Injectable()
 class Caller {
   constructor(@Inject(Reports) readonly reports: Reports) {}
+}
+
+class Refresher extends Caller {
+  @OnClusterMessage('refresh')
+  refresh(): Promise<void> {
+    return this.reports.send();
+  }
+}
+
+/** Each hears what `notify` does, and returns a function that ends its subscription. */
+const SUBSCRIBERS: Record<string, (node: TestNode, listener: () => unknown) => () => void> = {
+  'a handler of a published message': (node, listener) => node.get(ClusterBus).handle('order', listener),
+  'a subscriber of the store': (node, listener) => node.store.subscribe('order', listener),
+  'a subscriber of events': (node, listener) => node.get(ClusterEvents).subscribe('storeWritten', listener),
+  'a subscriber of events$ that takes one event': (node, listener) => {
+    const written = node.get(ClusterEvents).events$.pipe(filter(({ type }) => type === 'storeWritten'));
+    const subscription = written.pipe(take(1)).subscribe(listener);
+    return () => subscription.unsubscribe();
+  },
+};
+
+async function notify(node: TestNode): Promise<void> {
+  await node.store.set('order', 1);
+  node.get(ClusterBus).publish('order');
 }
 
 function listFailures(nodes: readonly TestNode[]): HandlerFailedEvent[] {
@@ -155,18 +180,6 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     expect(runs).toBe(1);
   });
 
-  it('a subscriber of the store gives one run, however late the leader is', async () => {
-    const { cluster, leader, follower } = await start();
-    for (const node of cluster.nodes)
-      node.store.subscribe('order', async () => {
-        if (node === leader) await stage.sleep(4_000);
-        await node.get(Reports).send();
-      });
-    await cluster.finish(follower.store.set('order', 1));
-    await cluster.advance(5_000);
-    expect(runs).toBe(1);
-  });
-
   it.each([0, 30_000])('a timer under a lock with a waitMs of %i gives one run', async (waitMs) => {
     const { cluster, leader } = await start();
     for (const node of [...stage.followers, leader]) {
@@ -205,22 +218,123 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     expect(runs).toBe(1);
   });
 
-  it('a message gives one run, whether it is published or sent to a follower', async () => {
-    class Listener extends Caller {
-      @OnClusterMessage('refresh')
-      refresh(): Promise<void> {
-        return this.reports.send();
-      }
+  it('each of several equal messages gives one run, whether it is published or sent to one node', async () => {
+    const { cluster, leader, follower } = await start(Refresher);
+    const bus = stage.followers[1]!.get(ClusterBus);
+    const senders = [
+      () => bus.publish('refresh'),
+      () => bus.send(leader.name, 'refresh'),
+      () => bus.send(follower.name, 'refresh'),
+      () => follower.get(ClusterBus).send(follower.name, 'refresh'),
+      () => void bus.request(follower.name, 'refresh'),
+      () => bus.publish('refresh', undefined, { self: false }),
+    ];
+    for (const [index, send] of senders.entries()) {
+      send();
+      await cluster.advance(1_000);
+      expect(runs).toBe(index + 1);
     }
-    const { cluster, leader, follower } = await start(Listener);
-    leader.get(ClusterBus).publish('refresh', 1);
-    leader.get(ClusterBus).send(follower.name, 'refresh', 2);
+    for (const send of [...senders, ...senders]) send();
+    await cluster.advance(1_000);
+    expect(runs).toBe(3 * senders.length);
+  });
+
+  it('a message that waits for the write before it keeps its audience', async () => {
+    const { cluster, leader, follower } = await start(Refresher);
+    await cluster.finish(leader.store.set('order', 1).then(() => leader.get(ClusterBus).publish('refresh')));
+    await cluster.finish(
+      leader.store.set('order', 2).then(() => leader.get(ClusterBus).send(follower.name, 'refresh')),
+    );
     await cluster.advance(5_000);
     expect(runs).toBe(2);
-    leader.get(ClusterBus).publish('refresh', 1);
-    leader.get(ClusterBus).send(follower.name, 'refresh', 1);
+  });
+
+  it('the calls from a published message run if the leader does not get it', async () => {
+    const { cluster, leader } = await start(Refresher);
+    leader.get(ClusterBus).publish('refresh');
+    leader.get(ClusterBus).publish('refresh', undefined, { self: false });
     await cluster.advance(5_000);
-    expect(runs).toBe(4);
+    expect(runs).toBe(1 + stage.followers.length);
+  });
+
+  it('a handler that the leader has removed counts for just the messages that it has got', async () => {
+    const { cluster, leader, follower } = await start();
+    const remove = leader.get(ClusterBus).handle('refresh', async ({ body }) => {
+      if (body !== 'last') return;
+      remove();
+      await stage.sleep(10_000);
+      await leader.get(Reports).send();
+    });
+    follower.get(ClusterBus).handle('refresh', ({ body }) => body === 'last' && follower.get(Reports).send());
+    await cluster.advance(1_000);
+    for (const expected of [1, 2]) {
+      for (const body of ['first', 'second', 'last']) follower.get(ClusterBus).publish('refresh', body);
+      await cluster.advance(12_000);
+      expect(runs).toBe(expected);
+    }
+  });
+
+  it.each(Object.entries(SUBSCRIBERS))(
+    '%s gives one run, however slow the leader is',
+    async (_name, subscribe) => {
+      const { cluster, leader, follower } = await start();
+      for (const node of cluster.nodes)
+        subscribe(node, async () => {
+          if (node === leader) await stage.sleep(40_000);
+          await node.get(Reports).send();
+        });
+      await cluster.advance(1_000);
+      await cluster.finish(notify(follower));
+      await cluster.advance(45_000);
+      expect(runs).toBe(1);
+    },
+  );
+
+  it.each(Object.entries(SUBSCRIBERS))(
+    '%s runs at once if only a follower has it',
+    async (_name, subscribe) => {
+      const { cluster, leader, follower } = await start();
+      subscribe(leader, () => undefined)();
+      subscribe(follower, () => follower.get(Reports).send());
+      await cluster.advance(1_000);
+      await cluster.finish(notify(follower));
+      await cluster.advance(1_000);
+      expect(runs).toBe(1);
+    },
+  );
+
+  it('an anonymous listener of the leader does not stand in for another one of a follower', async () => {
+    const { cluster, leader, follower } = await start();
+    leader.get(ClusterEvents).subscribe('storeWritten', () => undefined);
+    follower.get(ClusterEvents).subscribe('storeWritten', () => follower.get(Reports).send());
+    await cluster.finish(notify(follower));
+    await cluster.advance(1_000);
+    expect(runs).toBe(1);
+  });
+
+  it('a timer that deletes itself gives one run, and its name counts for 30 s', async () => {
+    const { cluster, leader, follower } = await start();
+    const fireOnce = async (node: TestNode, waitMs: number): Promise<void> => {
+      const registry = node.get(SchedulerRegistry);
+      const fire = (): void => (registry.deleteTimeout('once'), void node.get(Reports).send());
+      registry.addTimeout('once', setTimeout(fire, 100));
+      await cluster.advance(waitMs);
+    };
+    await fireOnce(leader, 29_000);
+    await fireOnce(follower, 2_000);
+    expect(runs).toBe(1);
+    await fireOnce(follower, 1_000);
+    expect(runs).toBe(2);
+  });
+
+  it('the messages of a node that does not say who gets them give one run each', async () => {
+    await replaceMethod('FrameAudience', 'writeMark', () => undefined)();
+    const { cluster, leader, follower } = await start(Refresher);
+    stage.followers[1]!.get(ClusterBus).publish('refresh', undefined, { self: false });
+    await cluster.advance(1_000);
+    leader.get(ClusterBus).send(follower.name, 'refresh');
+    await cluster.advance(1_000);
+    expect(runs).toBe(2);
   });
 
   checkRule(

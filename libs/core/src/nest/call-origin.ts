@@ -1,5 +1,12 @@
 /** The timer or the listener from which the current call comes. Each replica makes such a call, where one process would make it once (L14). */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Publication } from '../planes/index.js';
+
+/**
+ * A timer or a listener that removes itself does so on the leader before the calls of the followers arrive, and nothing tells those from
+ * the calls of a new one with that name. So it still counts for this time after it has last fired, in milliseconds.
+ */
+export const REMOVED_MS = 30_000;
 
 export type TimerKind = 'cron' | 'interval' | 'timeout';
 
@@ -10,8 +17,12 @@ type Trigger =
   | { readonly kind: TimerKind; readonly name: string; readonly noteWork?: NoteWork }
   /** A listener, with the type of its event. */
   | { readonly kind: 'listener'; readonly name: string; readonly type: string }
-  /** A handler of a message, which may have been published or sent to this node alone. */
-  | { readonly kind: 'message'; readonly name: string; readonly describe: () => string };
+  /** A handler of a published message. */
+  | { readonly kind: 'message'; readonly name: string; readonly publication: Publication }
+  /** A handler of a request, or of a message to this node alone. */
+  | { readonly kind: 'single' }
+  /** A handler of a message from a node of 0.9.0, which does not say who gets it. */
+  | { readonly kind: 'former' };
 
 /** `within` is the election or the lock that has let only this node go on. */
 export type CallOrigin = Trigger & { readonly within?: object };

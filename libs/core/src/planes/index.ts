@@ -27,6 +27,7 @@ export { createDataPlane, type DataPlane } from './data-plane/data-plane.js';
 // Messages between applications, over the same links.
 export { plainBody, withBuffers } from './bus/plain-body.js';
 export { type MessageBus } from './bus/message-bus.js';
+export { type Publication } from './bus/publications.js';
 export { type Received } from './bus/received.js';
 export { readStream, type TakePart } from './bus/stream-reader.js';
 export { isStream } from './bus/stream-writer.js';

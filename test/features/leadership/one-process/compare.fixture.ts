@@ -11,7 +11,6 @@ export const RULES = {
   'No result': 'The method returns nothing, and errors are compared by their message.',
   'Unknown callers': 'Each timer that calls the method has a decorator or is in the registry.',
   'Callers without a record': 'No such timer fires while the leader changes.',
-  'Equal messages': 'Messages are only published, and their handler calls the method at once.',
   'Calls in hooks': 'A hook does not look at the run that it has asked for.',
   'Longer shutdown': 'Replicas may finish a run that one process cuts.',
 } as const;

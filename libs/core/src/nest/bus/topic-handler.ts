@@ -15,7 +15,7 @@ import { tracedHandler } from './traced-message.js';
 import { TextLogger } from '../text-logger.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 import { endOf, isAbortOf } from '../application-call.js';
-import { runFrom } from '../call-origin.js';
+import { runFrom, type CallOrigin } from '../call-origin.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 
 const logger = new TextLogger('ClusterBus');
@@ -27,8 +27,10 @@ export function topicHandler(
   handle: (message: ClusterMessage) => unknown,
   events?: ClusterEvents,
 ): TopicHandler {
+  const name = `${label} of ${topic}`;
   return {
     topic,
+    name,
     glob: topic.includes('*') ? starGlob(topic) : undefined,
     concurrency,
     handle: (received) =>
@@ -36,9 +38,9 @@ export function topicHandler(
         tracedHandler(received.topic, received.traceparent, () =>
           received.request?.route.by === 'leader'
             ? asLeader(received, leadership, handle)
-            : received.request
+            : isHousekeeping(topic)
               ? answer(received, new ClusterMessage(received), handle)
-              : runFrom({ kind: 'message', name: label, describe: () => received.describe() }, () =>
+              : runFrom(findOrigin(received, name), () =>
                   answer(received, new ClusterMessage(received), handle),
                 ),
         ),
@@ -58,6 +60,13 @@ export function topicHandler(
         `${label} is too slow for ${topic} from ${name}: ${waiting} messages wait, newer ones are dropped until it catches up`,
       ),
   };
+}
+
+function findOrigin({ request, audience, from, topic }: Received, name: string): CallOrigin {
+  if (request || audience?.to === 'one') return { kind: 'single' };
+  if (audience === undefined) return { kind: 'former' };
+  const { to, serial } = audience;
+  return { kind: 'message', name, publication: { to, serial, from: from.incarnation, topic } };
 }
 
 function isFailure(received: Received, error: unknown): boolean {

@@ -16,6 +16,7 @@ export interface Receiver<Event> {
 
 export interface DeliveryListener<Event = unknown> {
   failed(error: unknown, event: Event): void;
+  closed?(): void;
   /** Default: `current`. */
   judge?(event: Event): Standing;
   /** The queue is full with `waiting` events, and has dropped one. */
@@ -51,6 +52,7 @@ export class Delivery<Event> implements Receiver<Event> {
   /** Stops the delivery and drops the queue. */
   close(): void {
     this.closed = true;
+    this.queueListener.closed?.();
     if (this.busy) this.closing.abort();
     this.waiting = [];
     this.latest.clear();

@@ -7,8 +7,8 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import { runFrom } from '../call-origin.js';
 import { Delivery } from '../events/delivery.js';
+import { nameListener } from '../events/listener-names.js';
 import { PatternIndex } from '../pattern-index.js';
 import { StoreMissedEvent, type StoreDeletedEvent, type StoreWrittenEvent } from './store-event.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -27,9 +27,6 @@ interface Group {
   readonly unfile: (() => void) | undefined;
   readonly deliveries: Map<StoreListener, Delivery<StoreEvent>>;
 }
-
-const nameListener = ({ name }: StoreListener, pattern: string): string =>
-  `listener ${name || '(anonymous)'} for ${pattern}`;
 
 @Injectable()
 export class StoreSubscriptions {
@@ -71,13 +68,6 @@ export class StoreSubscriptions {
       groups.delete(pattern);
     }
     return wasThere;
-  }
-
-  /** Whether a listener has this label, which is the same on all nodes. */
-  has(label: string): boolean {
-    for (const [pattern, { deliveries }] of [...this.exact, ...this.patterns])
-      for (const listener of deliveries.keys()) if (nameListener(listener, pattern) === label) return true;
-    return false;
   }
 
   /** Calls `make` only if the key has a listener. */
@@ -124,10 +114,11 @@ export class StoreSubscriptions {
   }
 
   private deliveryTo(pattern: string, listener: StoreListener): Delivery<StoreEvent> {
-    const label = nameListener(listener, pattern);
-    const call = (event: StoreEvent): unknown =>
-      runFrom({ kind: 'listener', name: label, type: event.type }, () => listener(event));
+    const label = `listener ${listener.name || '(anonymous)'} for ${pattern}`;
+    const { hear, remove } = this.events.names.add(nameListener(label, listener));
+    const call = (event: StoreEvent): unknown => hear(event.type, () => listener(event));
     const delivery = new Delivery<StoreEvent>(call, {
+      closed: remove,
       failed: (error) => {
         this.logger.reportFailure(`${label} failed`, error);
         this.events.emitFailure(error, 'listener', label, pattern);

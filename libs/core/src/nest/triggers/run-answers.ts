@@ -16,7 +16,9 @@ export type Cause =
   /** Its number among the calls of its bootstrap hooks, and how long ago its process started. */
   | { readonly type: 'start'; readonly index: number; readonly ageMs: number }
   /** `token` is that of the last leader that its node knew at the call. */
-  | { readonly type: 'source'; readonly source: Source; readonly token: number };
+  | { readonly type: 'source'; readonly source: Source; readonly token: number }
+  /** A node of 0.9.0 has sent a message, which other nodes may have got too. */
+  | { readonly type: 'former' };
 
 export interface RunRequest {
   /** The call is one of `fireOnTick()`. */
@@ -40,7 +42,7 @@ export interface AnswerParts {
   readonly report: (timed: TimedMethod, error: unknown) => void;
 }
 
-/** A node of 0.9.0 does not say where its call comes from. Its requests share a run with the calls of so many milliseconds around them. */
+/** A node of 0.9.0 does not say where its call comes from, or who gets its message. Such calls share a run with the calls of so many milliseconds around them. */
 const FORMER_MS = 250;
 
 export class RunAnswers {
@@ -68,18 +70,17 @@ export class RunAnswers {
     self: string,
   ): Promise<RunAnswer> {
     const election = this.findElection();
-    if (!body) return this.answerFormer(election);
+    if (!body || body.cause?.type === 'former') return this.answerFormer(election);
     const { fires, hasCaller, cause } = body;
     const isOwn = from === self;
     const isOfTerm = (): boolean => cause?.type === 'source' && cause.token === election.token;
-    if (cause?.type === 'source' && !isOwn) await this.repeated.awaitOwnCall(cause.source, isOfTerm(), from);
+    if (cause?.type === 'source' && !isOwn && !isOfTerm()) await this.repeated.awaitOwnCall();
     // The hooks of this node may still make the same call (N10).
     if (!this.parts.node.isOpen) return { type: 'refused' };
     const { call, fire = call } = this.timed;
     const attempt = election.serve(async (_signal, token) => {
       if (cause?.type === 'start' && !this.admitStart(cause)) return;
-      if (cause?.type === 'source' && !this.repeated.admit(cause.source, token, isOfTerm(), from, isOwn))
-        return;
+      if (cause?.type === 'source' && !this.repeated.admit(cause.source, token, isOfTerm(), isOwn)) return;
       await endOf(fires ? fire() : call());
     });
     if (!attempt.isDone) return { type: 'refused' };

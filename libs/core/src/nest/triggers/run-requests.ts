@@ -21,7 +21,6 @@ import { electionNameOf, electionOf, otherwiseOf } from '../leadership/leader-on
 import type { Leadership } from '../leadership/leadership.js';
 import { declarationOf, type Declaration } from '../methods.js';
 import { LocalNode } from '../node/local-node.js';
-import { StoreSubscriptions } from '../store/store-subscriptions.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import type { NestScheduler } from './nest-scheduler.js';
@@ -65,7 +64,6 @@ export class RunRequests implements TimerCalls {
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(StartRuns) private readonly starts: StartRuns,
-    @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
@@ -82,10 +80,7 @@ export class RunRequests implements TimerCalls {
       starts,
       runtime,
       closing: this.closing.signal,
-      hasSource: ({ kind, name }) =>
-        kind === 'listener'
-          ? this.listeners.has(name) || this.subscriptions.has(name)
-          : kind === 'decorated' || (kind !== 'message' && scheduler.has(kind, name)),
+      hasSource: (source) => this.hasSource(source, scheduler),
       report: (timed, error) => this.report(timed, error),
     };
     for (const timed of methods) {
@@ -122,6 +117,22 @@ export class RunRequests implements TimerCalls {
     if (target) await this.ask(target, true, true).catch((error: unknown) => this.report(timed, error));
   }
 
+  private hasSource({ kind, name, publication }: Source, scheduler: NestScheduler): boolean {
+    switch (kind) {
+      case 'decorated':
+        return true;
+      case 'listener':
+        return this.listeners.has(name) || this.events.names.has(name);
+      case 'message':
+        return (
+          publication !== undefined &&
+          this.node.started().data.bus.publications.reachesHandler(publication, name)
+        );
+      default:
+        return scheduler.has(kind, name);
+    }
+  }
+
   private findTarget(instance: object, method: object): Target | undefined {
     return this.targets.get(instance)?.get(declarationOf(method));
   }
@@ -133,8 +144,14 @@ export class RunRequests implements TimerCalls {
   /** Counts the call if it comes from a bootstrap hook. */
   private findCause(target: Target): Cause | undefined {
     const election = this.findElection(target.timed.method);
-    const source = findSource(currentOrigin(), election);
-    if (source) return { type: 'source', source, token: election.lastToken };
+    const origin = currentOrigin();
+    if (origin?.kind === 'single') return undefined;
+    // The leader of this election may never come to make a call that another election or a lock has let through.
+    if (origin && (origin.within ?? election) === election) {
+      if (origin.kind === 'former') return { type: 'former' };
+      const source = findSource(origin);
+      if (source) return { type: 'source', source, token: election.lastToken };
+    }
     if (this.node.isOpen || this.node.shutdown.hasBegun) return undefined;
     target.startCalls = Math.min(target.startCalls + 1, START_CALLS_MAX);
     return { type: 'start', index: target.startCalls, ageMs: this.starts.ageMs };
@@ -227,14 +244,18 @@ export class RunRequests implements TimerCalls {
   }
 }
 
-/** Undefined for an event that only this node gets, and for a call that the leader of this election may never come to make. */
-function findSource(origin: CallOrigin | undefined, election: Leadership): Source | undefined {
-  if (origin === undefined || (origin.within ?? election) !== election) return undefined;
+/** Undefined for an event that only this node gets. */
+function findSource(origin: Exclude<CallOrigin, { kind: 'single' | 'former' }>): Source | undefined {
   switch (origin.kind) {
     case 'decorated':
       return { kind: origin.kind, name: '' };
     case 'message':
-      return { kind: origin.kind, name: origin.name, subject: origin.describe() };
+      return {
+        kind: origin.kind,
+        name: origin.name,
+        subject: origin.publication.topic,
+        publication: origin.publication,
+      };
     case 'listener':
       return isOwnEvent(origin.type) || origin.type.endsWith('Missed')
         ? undefined

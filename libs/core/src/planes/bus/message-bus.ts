@@ -16,6 +16,7 @@ import {
   type RequestRoute,
 } from '../../wire/index.js';
 import type { ChannelListener, Links } from '../data-plane/links.js';
+import { FrameAudience, ONE_NODE, type AddressedMessage, type Audience } from './audience.js';
 import type { AwaitedWrites } from './awaited-writes.js';
 import { FormerLeaders } from './former-leaders.js';
 import { HeldMessages } from './held-messages.js';
@@ -23,12 +24,13 @@ import { ReturningNodes } from './returning-nodes.js';
 import type { EarlyMessages } from './early-messages.js';
 import { Inbox, failureOf } from './inbox.js';
 import { followsWrites, Outbox } from './outbox.js';
+import { Publications } from './publications.js';
 import { Received } from './received.js';
 import { PendingRequests, type Ask } from './pending-requests.js';
 import { STREAM_TOPIC, type StreamCaller } from './stream-writer.js';
 import { TopicCounts, type BusCounters } from './topic-counts.js';
 import { RequestRefusal, type HandlerWatcher, type TopicHandlers } from './topic-handlers.js';
-import { isHousekeeping, LEAVING_TOPIC, STARTING_TOPIC, WRITES_TOPIC } from './own-topics.js';
+import { AUDIENCE_TOPIC, isHousekeeping, LEAVING_TOPIC, STARTING_TOPIC, WRITES_TOPIC } from './own-topics.js';
 
 export interface MessageBusConfig {
   readonly self: NodeInfo;
@@ -49,6 +51,7 @@ export class MessageBus {
   early: EarlyMessages | undefined;
   /** Undefined in a mesh, which soon reports a dead node, and tells it from a blocked one. */
   readonly formerLeaders: FormerLeaders | undefined;
+  readonly publications: Publications;
   private readonly outbox: Outbox;
   private readonly inbox: Inbox;
   private readonly requests: PendingRequests;
@@ -61,14 +64,20 @@ export class MessageBus {
   /** Messages of this node to itself. */
   private own: BusMessage[] = [];
   private isOver = false;
+  /** The serial of the last message that this node has published. */
+  private serial = 0;
   private readonly watcher: HandlerWatcher = {
     changed: () => this.outbox.changed(),
-    removed: (handler) => this.inbox.removed(handler),
+    removed: (handler) => {
+      this.publications.noteRemoval(handler);
+      this.inbox.removed(handler);
+    },
   };
 
   constructor(private readonly config: MessageBusConfig) {
     const { self, links, handlers, writes, runtime } = config;
     const dropped = (topic: string) => this.counts.dropped(topic);
+    this.publications = new Publications(self.incarnation, handlers);
     this.outbox = new Outbox(
       links.channel('bus', this.channelListener()),
       runtime,
@@ -149,7 +158,7 @@ export class MessageBus {
   }
 
   publish(topic: string, body: unknown, toSelf: boolean, mayWait = false): void {
-    const message = this.message(topic, body);
+    const message = this.message(topic, body, { to: toSelf ? 'all' : 'others', serial: ++this.serial });
     this.counts.sent(topic);
     this.early?.keep(message);
     this.outbox.publish(message, mayWait);
@@ -170,14 +179,14 @@ export class MessageBus {
 
   /** Sends to one node. Drops the message if its queue is full. */
   post(to: NodeInfo, topic: string, body: unknown): void {
-    const message = this.message(topic, body);
+    const message = this.message(topic, body, ONE_NODE);
     this.counts.sent(topic);
     this.send(to.incarnation, message);
   }
 
   /** Sends to a node that is not known to be up, if this one has yet to meet the running nodes. */
   postEarly(name: string, topic: string, body: unknown): void {
-    this.early?.keep(this.message(topic, body), name);
+    this.early?.keep(this.message(topic, body, ONE_NODE), name);
   }
 
   /** For a request that is sent later, because its caller may change the body meanwhile. Throws for one that cannot be sent. */
@@ -268,7 +277,16 @@ export class MessageBus {
         const from = this.linked.get(incarnation);
         if (from === undefined) return false;
         const arrivedAt = this.config.runtime.mono();
-        return readBusFrame(frame, (message) => this.arrive(from, message, arrivedAt));
+        const audience = new FrameAudience();
+        return readBusFrame(frame, (message) => {
+          if (message.type !== 'message') return this.arrive(from, message, arrivedAt);
+          if (message.topic === AUDIENCE_TOPIC) return audience.readMark(message);
+          const { type, topic, traceparent, body } = message;
+          const addressed: AddressedMessage = isHousekeeping(topic)
+            ? message
+            : { type, topic, traceparent, body, audience: audience.advance() };
+          this.arrive(from, addressed, arrivedAt);
+        });
       },
       drained: (incarnation) => this.outbox.drained(incarnation),
     };
@@ -318,12 +336,13 @@ export class MessageBus {
     if (isWanted) handlers.listener.missed(topic, from, count);
   }
 
-  private receive(from: NodeInfo, { topic, traceparent, body }: BusMessageOf<'message'>): void {
+  private receive(from: NodeInfo, { topic, traceparent, body, audience }: AddressedMessage): void {
+    if (audience) this.publications.noteArrival(from.incarnation, audience);
     const handlers = this.config.handlers.of(topic);
     if (handlers.length > 0) this.counts.received(topic);
     const text = joinParts(body);
     for (const handler of handlers)
-      this.inbox.take(handler, new Received(from, topic, undefined, text, traceparent));
+      this.inbox.take(handler, new Received(from, topic, undefined, text, traceparent, audience));
   }
 
   private serve(from: NodeInfo, { id, topic, route, traceparent, body }: BusMessageOf<'request'>): void {
@@ -410,8 +429,14 @@ export class MessageBus {
     this.send(to, { type: 'failure', id, failure: failureOf(error) });
   }
 
-  private message(topic: string, body: unknown): BusMessageOf<'message'> {
-    return { type: 'message', topic, traceparent: this.config.traceparent(), body: this.encode(body) };
+  private message(topic: string, body: unknown, audience: Audience): AddressedMessage {
+    return {
+      type: 'message',
+      topic,
+      traceparent: this.config.traceparent(),
+      body: this.encode(body),
+      audience: isHousekeeping(topic) ? undefined : audience,
+    };
   }
 
   private encode(body: unknown): EncodedParts {

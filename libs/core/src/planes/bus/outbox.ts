@@ -7,6 +7,7 @@ import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { BusFrameWriter, VERSIONS, type BusMessage, type BusMessageOf } from '../../wire/index.js';
 import type { Channel } from '../data-plane/links.js';
+import { FrameAudience, type AddressedMessage } from './audience.js';
 import type { AwaitedWrites } from './awaited-writes.js';
 import { isHousekeeping } from './own-topics.js';
 import { STREAM_TOPIC } from './stream-writer.js';
@@ -64,6 +65,7 @@ export class Outbox {
   private to: readonly Incarnation[] = [];
   /** The last mark in the current frame. Each frame has its own, because an engine may lose the one before. */
   private mark: BusMessage | undefined;
+  private readonly audience = new FrameAudience();
   /** Bytes of the large frames that may still wait. They count for all peers, because those share one queue on an engine. */
   private largeBytes = 0;
   private isFlushing = false;
@@ -167,7 +169,11 @@ export class Outbox {
     const mark = this.writes.describe();
     if (mark !== undefined && mark !== this.mark && followsWrites(message))
       this.frame.add((this.mark = mark));
+    const audience = message.type === 'message' ? (message as AddressedMessage).audience : undefined;
+    const audienceMark = audience && this.audience.writeMark(audience);
+    if (audienceMark) this.frame.add(audienceMark);
     this.frame.add(message);
+    if (audience) this.audience.advance();
     if (this.frame.bytes >= FRAME_BYTES) this.flush();
     if (waits) this.gathering ??= this.runtime.after(GATHER_MS, () => this.flush());
     if (waits || this.isFlushing) return;
@@ -196,6 +202,7 @@ export class Outbox {
     if (this.frame.bytes === 0) return;
     const frame = this.frame.take();
     this.mark = undefined;
+    this.audience.reset();
     this.countLargeBytes(frame);
     for (const incarnation of this.to) {
       const recipient = this.recipients.get(incarnation);

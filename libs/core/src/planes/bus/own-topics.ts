@@ -9,6 +9,9 @@ export const STARTING_TOPIC = 'nest-cluster:starting';
 /** The body says which writes of the sender the following messages wait for. A node of 0.8.0 ignores it. */
 export const WRITES_TOPIC = 'nest-cluster:writes';
 
+/** The body says which nodes get the following messages. A node of 0.9.0 ignores it. */
+export const AUDIENCE_TOPIC = 'nest-cluster:audience';
+
 /** Topics of calls of leader-only methods begin with it. */
 export const FORWARDED = 'nest-cluster:leader:';
 

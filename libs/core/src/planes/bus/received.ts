@@ -1,6 +1,7 @@
 /** A message or request for a handler. Body and signal are created on first access. */
-import { hashText, type NodeInfo } from '@nest-cluster/protocol';
+import type { NodeInfo } from '@nest-cluster/protocol';
 import { StoreValue, type RequestRoute } from '../../wire/index.js';
+import type { Audience } from './audience.js';
 import { StreamWriter, type Stream, type StreamCaller } from './stream-writer.js';
 
 const UNREAD = Symbol('unread');
@@ -22,6 +23,8 @@ export class Received {
     private readonly text: string,
     /** W3C `traceparent` of the sender's span; empty without one. Not checked. */
     readonly traceparent: string,
+    /** Undefined for a request, and for a message that does not say it. */
+    readonly audience?: Audience,
   ) {}
 
   get bytes(): number {
@@ -48,11 +51,6 @@ export class Received {
     this.controller ??= new AbortController();
     if (this.reason !== undefined) this.controller.abort(this.reason);
     return this.controller.signal;
-  }
-
-  /** A text that is the same on all nodes that receive this message. */
-  describe(): string {
-    return `${this.from.incarnation} ${this.topic} ${hashText(this.text)}`;
   }
 
   /** Answers a request with a stream. It may be endless, so the next message does not wait for it. */

@@ -11,6 +11,8 @@ import { topicMatcher, type TopicMatcher } from './topic-pattern.js';
 
 export interface TopicHandler {
   readonly topic: string;
+  /** The same on all nodes that have this handler. */
+  readonly name?: string;
   /** Further topics that it handles. */
   readonly glob?: string | undefined;
   /** Maximum number of messages from one sender that it handles concurrently. */
