@@ -78,7 +78,7 @@ describe.each(BACKENDS)('L15 on the %s', (backend) => {
     await advanceTo(24);
     expect(leadership.isLeader()).toBe(true);
     await advanceTo(41);
-    expect([await closedAt, runs]).toEqual([25, { job: [0, 40], other: [0, 25, 30, 40] }]);
+    expect([await closedAt, runs]).toEqual([25, { job: [0, 40], other: [0, 10, 20, 30, 40] }]);
     expect(findStatus(other)?.history.map(({ result }) => result)).toEqual(['done', 'done']);
   });
 
@@ -89,11 +89,38 @@ describe.each(BACKENDS)('L15 on the %s', (backend) => {
       await advanceTo(45);
       await stage.cluster.finish(Promise.resolve(findCron(other).fireOnTick()));
       await advanceTo(81);
-      expect([await closedAt, runs]).toEqual([65, { job: [0, 80], other: [0, 36, 40, 50, 60, 70, 80] }]);
+      expect([await closedAt, runs]).toEqual([
+        65,
+        { job: [0, 80], other: [0, 10, 20, 30, 40, 50, 60, 70, 80] },
+      ]);
       expect(findStatus(other)?.history.map(({ result }) => result)).toEqual(['done', 'done']);
     },
     { 'the next leader ignores that run': replaceMethod('TimerJob', 'listOthers', () => []) },
   );
+
+  it('a node that leads on starts no run that could wait, and lets its last frequent run end', async () => {
+    const ends: number[] = [];
+    const cluster = await start(
+      [
+        defineJob('job', '0 0 2 * * *', { waitForCompletion: true }, () => stage.sleep(21_000)),
+        defineJob('nightly', '10 0 2 * * *'),
+        defineJob('awaited', '12,32 * 2 * * *', { waitForCompletion: true }),
+        defineJob('other', '*/10 * 2 * * *', {}, async () => {
+          await stage.sleep(3_000);
+          ends.push(second());
+        }),
+      ],
+      { backend },
+    );
+    const { app, leadership } = cluster.leader!;
+    await advanceTo(1);
+    const closedAt = app.close().then(second);
+    await advanceTo(22);
+    expect(leadership.isLeader()).toBe(true);
+    await advanceTo(29);
+    expect([await closedAt, ends]).toEqual([23, [3, 13, 23]]);
+    expect(runs).toEqual({ job: [0], nightly: [23], awaited: [23], other: [0, 10, 20] });
+  });
 
   it('a shutdown also leads on for a job of the registry that does leader work', async () => {
     let steps = 0;

@@ -158,6 +158,19 @@ export class TimerJob implements TimerState {
     if (this.waitsForRun && !this.timer.isBusy?.()) await this.job?.awaitIdle();
   }
 
+  /**
+   * Lets a node that shuts down run the ticks again, if a wait of `waitMs` would merge them. Any other tick loses nothing by waiting for
+   * the next leader, while the shutdown could cut its run here. Returns the job if it takes runs again.
+   */
+  resumeIfFrequent(waitMs: number): CronJob | undefined {
+    const { schedule } = this.timing;
+    const first = schedule?.next(this.parts.clock.now()) ?? Infinity;
+    const second = first < Infinity ? (schedule?.next(first) ?? Infinity) : Infinity;
+    if (this.waitsForRun || !this.timer.election.isLeading || !(second - first <= waitMs)) return undefined;
+    this.job?.start();
+    return this.job;
+  }
+
   adjustPlan(plan: JobPlan, record: CronRecord | undefined): JobPlan | undefined {
     const { timer, timing } = this;
     const { candidate, clock, hold } = this.parts;
