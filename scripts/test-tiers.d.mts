@@ -5,6 +5,7 @@ export interface SpecRun {
   readonly only?: string;
 }
 
+export const LONG: string;
 export const SHARD_SECONDS_MAX: number;
 export function tierOf(path: string): string | undefined;
 export function readSeconds(): Record<string, number>;
