@@ -182,8 +182,8 @@ async function playStory(backend: Backend): Promise<void> {
   const openedAt = fleet.list('open')[0]!.at;
   for (let step = 0; step < 3; step++) await fleet.replace(fleet.leader, 'new');
   await fleet.awaitAllSince(openedAt);
-  // A call that a handover breaks off ships nothing. Behind a pooler, the next leader may repeat the last finished calls.
-  if (backend !== 'PgBouncer') expect(findRepeats(fleet.list('ship'))).toEqual([]);
+  // A call that a handover breaks off ships nothing.
+  expect(findRepeats(fleet.list('ship'))).toEqual([]);
   expect(fleet.list('interrupted')).toEqual([]);
 
   const pauses = await killTwice('new');

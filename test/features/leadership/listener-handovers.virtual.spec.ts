@@ -1,5 +1,6 @@
 /** A slow leader-only listener goes through deploys, restarts and failures (L11, L19). */
 import { Injectable, type Provider, type Type } from '@nestjs/common';
+import { Cron, SchedulerRegistry } from '@nestjs/schedule';
 import {
   ClusterLeadership,
   LeaderOnly,
@@ -11,7 +12,7 @@ import {
   type StoreWrittenEvent,
 } from '@nest-cluster/core';
 import type { ClusterTestingModule, TestNode } from '@nest-cluster/testing';
-import { BACKENDS, stage } from './leader-work.fixture.js';
+import { BACKENDS, stage, VIRTUAL_TIMERS } from './leader-work.fixture.js';
 
 let begun: string[];
 let done: string[];
@@ -114,6 +115,26 @@ describe.each(BACKENDS)('L11: a deploy on the %s', (backend) => {
   });
 });
 
+describe.each(BACKENDS)('L11: a node on the %s that stops during a run which Nest awaits', (backend) => {
+  it('leaves a call that ends on its signal to the next leader', async () => {
+    class Payouts {
+      @Cron('0 0 29 2 *', { name: 'pay', waitForCompletion: true })
+      @LeaderOnly()
+      pay(): Promise<void> {
+        return stage.sleep(20_000);
+      }
+    }
+    const cluster = await stage.start([VIRTUAL_TIMERS, Search, Payouts], { backend });
+    const old = cluster.leader!;
+    void old.get(SchedulerRegistry).getCronJob('pay').fireOnTick();
+    await write(old, ['item:bad'], 'stuck');
+    await cluster.advance(500);
+    await old.stop();
+    await cluster.advance(5_000);
+    expect([countCalls('item:bad'), failures]).toEqual([2, []]);
+  });
+});
+
 describe('L11: a node that stops', () => {
   async function startPair(): Promise<[ClusterTestingModule, old: TestNode, next: TestNode]> {
     const cluster = await stage.start([Search], { backend: 'engine', nodes: 2 });
@@ -140,6 +161,26 @@ describe('L11: a node that stops', () => {
     await cluster.advance(30_000);
     expect([new Set(done).size, stage.lines]).toEqual([300, []]);
   });
+
+  it.each([0, 700])(
+    'leaves its last receipts to a successor whose messages are late, and whose store lags by %i ms',
+    async (lagMs) => {
+      const cluster = await stage.start([Search], { backend: 'engine' });
+      const old = cluster.leader!;
+      callMs = 60;
+      cluster.engine.fault = ({ part, type }) => ({
+        delayMs: type !== 'event' ? 1 : ({ pubSub: 3_000, store: lagMs }[part as string] ?? 1),
+      });
+      await write(old, listKeys(120), 1);
+      await cluster.advance(6_000);
+      await write(old, listKeys(15, 'note'), 1);
+      await cluster.advance(500);
+      await old.stop();
+      cluster.engine.fault = () => undefined;
+      await cluster.advance(30_000);
+      expect([new Set(done).size, done.length]).toEqual([135, 135]);
+    },
+  );
 
   it('reports the events that no successor has taken', async () => {
     const [cluster, old, next] = await startPair();
@@ -441,14 +482,21 @@ describe.each(BACKENDS)('L19: an event on the %s', (backend) => {
     expect([lost.length, new Set(done).size]).toEqual([2, 700]);
   });
 
-  it('is called again if the leaders for which it was given up were only cut off', async () => {
-    const cluster = await startStuck();
-    await loseLeader();
-    await cluster.advance(22_000);
-    await loseLeader();
-    await cluster.advance(30_000);
-    cluster.heal();
-    await cluster.advance(30_000);
-    expect([countCalls('item:bad'), failures.length]).toEqual([3, 1]);
-  });
+  it.each([0, 1, 2])(
+    'is called again if its leaders were only cut off, and %i more lead until they return',
+    async (terms) => {
+      const cluster = await startStuck();
+      await loseLeader();
+      await cluster.advance(22_000);
+      await loseLeader();
+      await cluster.advance(30_000);
+      for (let term = 0; term < terms; term++) {
+        findLeader().leadership.stepDown();
+        await cluster.advance(70_000);
+      }
+      cluster.heal();
+      await cluster.advance(30_000);
+      expect([countCalls('item:bad'), failures.length]).toEqual([3, 1]);
+    },
+  );
 });

@@ -3,6 +3,7 @@
  * _break_ for each call that is still named, and the first one withdraws that break if it has only lost its term.
  */
 import { isRecord } from '../../ports/unknown-value.js';
+import type { SentEvent } from './subjects.js';
 
 /** An event is given up when it has broken off so many leaders. */
 export const BREAKS_MAX = 2;
@@ -24,11 +25,13 @@ export interface Suspect {
   readonly at: number;
   /** `finished`: its blocked leader has completed that call after all. */
   readonly state: 'open' | 'givenUp' | 'finished';
+  /** The event that was given up. No backlog has it any more, and it is due again if a break is withdrawn. */
+  readonly event?: SentEvent | undefined;
 }
 
 export interface AttemptRecord {
   readonly running: { readonly term: string; readonly calls: readonly Call[] } | null;
-  /** The latest finished calls. A crash loses their receipts, and an error that one of them has left behind may have caused it. */
+  /** The latest finished calls. Their receipts may be lost or late, and an error that one of them has left behind may cause a crash. */
   readonly finished: readonly Call[];
   readonly suspects: readonly Suspect[];
 }
@@ -58,10 +61,12 @@ export function countBreaks(
   const suspects = new Map(record.suspects.map((suspect) => [suspect.subject, suspect]));
   for (const call of calls) {
     const [subject, version] = call;
-    const earlier = suspects.get(subject)?.terms.filter((each) => each !== term) ?? [];
+    const known = suspects.get(subject);
+    const earlier = known?.terms.filter((each) => each !== term) ?? [];
+    const kept = known?.version === version ? known : undefined;
     suspects.delete(subject);
     const terms = [...earlier, term].slice(-BREAKS_MAX);
-    if (!hasReceipt(call)) suspects.set(subject, { subject, version, terms, at, state: 'open' });
+    if (!hasReceipt(call)) suspects.set(subject, { ...kept, subject, version, terms, at, state: 'open' });
   }
   return { ...record, running: null, suspects: keepLast([...suspects.values()], BYTES_MAX.suspects) };
 }
@@ -79,7 +84,7 @@ export function settleTerm(
     if (includesCall(finished, [subject, version])) return { ...suspect, state: 'finished' };
     const terms = suspect.terms.filter((each) => each !== term);
     // The wait that is left belongs to the withdrawn break.
-    return terms.length === 0 ? [] : { ...suspect, terms, at: 0, state: 'open' };
+    return terms.length === 0 && !suspect.event ? [] : { ...suspect, terms, at: 0, state: 'open' };
   });
   if (record.running?.term !== term) return { ...record, suspects };
   return { ...record, suspects, running: blocked ? { term, calls: [blocked] } : null };
@@ -89,10 +94,21 @@ export function clearSuspect(record: AttemptRecord, subject: string): AttemptRec
   return { ...record, suspects: record.suspects.filter((each) => each.subject !== subject) };
 }
 
-export function markGivenUp(record: AttemptRecord, subject: string): AttemptRecord {
+export function addFinished(record: AttemptRecord, calls: readonly Call[]): AttemptRecord {
+  const earlier = record.finished.filter((call) => !includesCall(calls, call));
+  return { ...record, finished: keepLast([...earlier, ...calls], BYTES_MAX.finished) };
+}
+
+export function markGivenUp(
+  record: AttemptRecord,
+  subject: string,
+  event: SentEvent | undefined,
+): AttemptRecord {
   const mark = (each: Suspect): Suspect =>
-    each.subject === subject && each.terms.length >= BREAKS_MAX ? { ...each, state: 'givenUp' } : each;
-  return { ...record, suspects: record.suspects.map(mark) };
+    each.subject === subject && each.terms.length >= BREAKS_MAX
+      ? { ...each, state: 'givenUp', ...(event && { event }) }
+      : each;
+  return { ...record, suspects: keepLast(record.suspects.map(mark), BYTES_MAX.suspects) };
 }
 
 export function includesCall(calls: readonly Call[], [subject, version]: Call): boolean {

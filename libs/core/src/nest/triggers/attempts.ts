@@ -3,6 +3,7 @@ import { untilAborted } from '../../ports/abort.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { settlesWithin } from '../with-timeout.js';
 import {
+  addFinished,
   BYTES_MAX,
   clearSuspect,
   countBreaks,
@@ -17,7 +18,7 @@ import {
   type Suspect,
 } from './attempt-record.js';
 import { recordKeyOf, type ListenerRecords } from './listener-records.js';
-import { isUnique } from './subjects.js';
+import { isUnique, type SentEvent } from './subjects.js';
 
 /** Longest time for which calls wait for the record, in milliseconds. */
 const PATIENCE_MS = 3_000;
@@ -107,8 +108,8 @@ export class Attempts {
     if (this.suspects.has(subject)) this.amend((record) => clearSuspect(record, subject));
   }
 
-  noteGivenUp(subject: string): void {
-    this.amend((record) => markGivenUp(record, subject));
+  noteGivenUp(subject: string, event: SentEvent | undefined): void {
+    this.amend((record) => markGivenUp(record, subject, event));
   }
 
   /** Forgets the finished calls once `cover` has stored a position for them, and the named ones if the listener is idle. */
@@ -127,6 +128,15 @@ export class Attempts {
     const { term } = this;
     if (term?.named.length) this.amend((record) => settleTerm(record, term.id, finished, blocked));
     return this.queued ?? this.saving;
+  }
+
+  /** The next leader reads this record before its first call, while messages with these receipts may reach it later. */
+  leaveReceipts(receipts: readonly Call[]): void {
+    const calls = keepLast(
+      receipts.filter(([, version]) => isUnique(version)),
+      BYTES_MAX.finished,
+    );
+    if (calls.length > 0) this.amend((record) => addFinished(record, calls));
   }
 
   endTerm(): void {

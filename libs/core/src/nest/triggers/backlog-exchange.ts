@@ -78,11 +78,11 @@ export function nameListener({ label, election }: OfferedMethod): string {
 export class BacklogExchange {
   /** The latest term that this node knows. The receipts of an earlier one may contradict what has been handled since. */
   token = 0;
+  readonly latestReceipts: Call[] = [];
   private readonly topics: Readonly<Record<'receipts' | 'offers' | 'position', string>>;
   private readonly ends: (() => void)[];
   private endOffers: (() => void) | undefined;
   private unsent: Call[] = [];
-  private readonly latestReceipts: Call[] = [];
   private hasPublished = false;
   private gathering: Cancel | undefined;
   private enteredAt = -Infinity;
@@ -245,9 +245,13 @@ export class BacklogExchange {
   private takeReceipts({ token, changes, steps = [] }: Receipts): void {
     if (token < this.token) return;
     this.token = token;
+    this.takeFinished([...steps, ...changes]);
+  }
+
+  takeFinished(calls: readonly Call[]): void {
     // What a node has while it copies the store may change without an event.
     const isWatching = this.owner.findWatchStart() !== undefined;
-    for (const call of [...steps, ...changes]) {
+    for (const call of calls) {
       const [subject, version] = call;
       const isCurrent = isWatching && this.parts.subjects.readVersion(subject) === version;
       this.backlog.takeReceipt(subject, version, isCurrent);

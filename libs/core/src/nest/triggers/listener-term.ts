@@ -13,7 +13,7 @@ import type { Attempts } from './attempts.js';
 import { ANSWER_MS, type BacklogExchange, type Entry } from './backlog-exchange.js';
 import { BlockWatch } from './block-watch.js';
 import type { Position } from './position.js';
-import { keyOfSubject, LOCAL } from './subjects.js';
+import { keyOfSubject, LOCAL, type EventChange, type Subjects } from './subjects.js';
 
 /** The position is stored at this interval, if it has moved. In milliseconds. */
 const SAVE_MS = 5_000;
@@ -36,19 +36,18 @@ export interface TermOwner {
   readonly election: Leadership;
   readonly clock: ClusterClock;
   readonly runtime: Runtime;
+  readonly subjects: Subjects;
   /** Replays what the position owes, if this node has the store. */
   openPosition(term: AbortSignal): Promise<void>;
   /** Resolves with false if the term has refused or broken off the call. */
   handle(entry: Entry, term: AbortSignal): Promise<boolean>;
   reportFailure(error: Error, entry: Entry): void;
-  /** Puts an event that was given up back into the backlog. */
-  restore(entry: Entry): void;
+  /** Puts an event that was given up back into the backlog. Returns false if no decorator selects it. */
+  restore(change: EventChange): boolean;
 }
 
 export class ListenerTerm {
   private readonly blocks: BlockWatch;
-  /** The events that this term has given up, in case a break is withdrawn. */
-  private readonly givenUp = new Map<string, Entry>();
   /** The calls of the present batch that have finished. */
   private finished: Call[] = [];
   private calling: Entry | undefined;
@@ -96,7 +95,8 @@ export class ListenerTerm {
     const { attempts, position } = owner;
     const keep = async (): Promise<void> => {
       // A replayed entry may be a suspect.
-      if (!position.isOpen && attempts.isLoaded) await owner.openPosition(term.signal);
+      if (!position.isOpen && attempts.isLoaded)
+        await owner.openPosition(term.signal).then(() => this.wake());
       if (position.isOpen)
         await attempts.tidy(
           () => position.save(),
@@ -121,12 +121,7 @@ export class ListenerTerm {
 
   /** Ends the events whose attempts are over. Returns the time after which the next wait ends, in milliseconds. */
   private reviewSuspects(): number {
-    const { attempts, backlog } = this.owner;
-    for (const [subject, entry] of this.givenUp) {
-      if (attempts.suspects.get(subject)?.state === 'givenUp') continue;
-      this.givenUp.delete(subject);
-      if (!backlog.has(subject)) this.owner.restore(entry);
-    }
+    const { attempts } = this.owner;
     let nextMs = Infinity;
     for (const suspect of attempts.suspects.values()) {
       const waitMs = this.reviewSuspect(suspect);
@@ -138,6 +133,7 @@ export class ListenerTerm {
   private reviewSuspect(suspect: Suspect): number {
     const { attempts, backlog } = this.owner;
     const { subject, version, terms, state } = suspect;
+    this.restoreEvent(suspect);
     const [broken, latest] = [backlog.find(subject, version), backlog.findLatest(subject)];
     if (latest === undefined) return 0;
     if (state === 'finished') {
@@ -150,11 +146,19 @@ export class ListenerTerm {
       const appealMs = this.measureWait(suspect, APPEAL_MS);
       if (appealMs > 0) return appealMs;
       this.owner.reportFailure(describeGivenUp(subject), broken ?? latest);
-      attempts.noteGivenUp(subject);
+      attempts.noteGivenUp(subject, broken && this.owner.subjects.pack(broken.event));
       if (broken) this.finishEntry(broken);
-      if (broken) this.givenUp.set(subject, broken);
     } else backlog.keepLatest(subject);
     return this.measureDelay(suspect);
+  }
+
+  /** A leader for which the event was given up has only been cut off. */
+  private restoreEvent({ subject, version, state, event }: Suspect): void {
+    const { attempts, backlog, subjects, position } = this.owner;
+    // An open position shows that this node has the store, and so the value.
+    if (state !== 'open' || !event || backlog.has(subject) || !position.isOpen) return;
+    const built = subjects.unpack(event);
+    if (!built || !this.owner.restore({ subject, version, ...built })) attempts.clear(subject);
   }
 
   private measureDelay(suspect: Suspect): number {
@@ -212,7 +216,6 @@ export class ListenerTerm {
       if (!(await this.call(entry))) return untilAborted(new Promise<void>(() => undefined), signal);
       if (suspect) this.nextSuspectAt = runtime.mono() + APART_MS;
       this.finishEntry(entry);
-      this.givenUp.delete(entry.subject);
       this.finished.push(callOf(entry));
       attempts.noteFinished(callOf(entry));
     }
@@ -255,6 +258,7 @@ export class ListenerTerm {
   /** The lease is kept meanwhile, so that the next leader repeats nothing. */
   private async leaveState(): Promise<void> {
     const { exchange, attempts, position, runtime } = this.owner;
+    if (this.isHandover) attempts.leaveReceipts(exchange.latestReceipts);
     const saved = Promise.allSettled([this.settleCalls(), this.isHandover && position.save(true)]);
     attempts.endTerm();
     position.close();

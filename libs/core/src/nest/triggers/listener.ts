@@ -98,10 +98,9 @@ export class Listener {
       hasReceipt: (call) => this.exchange.hasReceipt(call),
       readClock: () => clock.now(),
       takeFinished: (calls) => {
-        for (const entry of calls.flatMap((call) => backlog.find(...call) ?? [])) {
-          backlog.finish(entry);
-          this.exchange.addReceipt(entry);
-        }
+        const entries = calls.flatMap((call) => backlog.find(...call) ?? []);
+        this.exchange.takeFinished(calls);
+        for (const entry of entries) this.exchange.addReceipt(entry);
       },
       review: () => this.term?.wake(),
     });
@@ -158,7 +157,7 @@ export class Listener {
   /** Empties the backlog until the term ends. */
   async lead(term: TermEvent): Promise<void> {
     const { backlog, exchange, attempts, position, election } = this;
-    const { clock, runtime, events } = this.parts;
+    const { clock, runtime, events, subjects } = this.parts;
     exchange.token = term.token;
     this.wasServed = true;
     this.term = new ListenerTerm(
@@ -173,7 +172,8 @@ export class Listener {
         openPosition: (signal) => this.openPosition(signal),
         handle: ({ event }, signal) => this.turn.spend(this.handle(event, signal)),
         reportFailure: (error, { event }) => events.reportFailure(this.label, error, event),
-        restore: (entry) => void this.add(entry),
+        subjects,
+        restore: (change) => this.add(change),
       },
       term,
     );
