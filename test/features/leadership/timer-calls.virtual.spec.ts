@@ -312,18 +312,75 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     expect(runs).toBe(1);
   });
 
-  it('a timer that deletes itself gives one run, and its name counts for 30 s', async () => {
-    const { cluster, leader, follower } = await start();
-    const fireOnce = async (node: TestNode, waitMs: number): Promise<void> => {
-      const registry = node.get(SchedulerRegistry);
-      const fire = (): void => (registry.deleteTimeout('once'), void node.get(Reports).send());
-      registry.addTimeout('once', setTimeout(fire, 100));
-      await cluster.advance(waitMs);
-    };
-    await fireOnce(leader, 29_000);
-    await fireOnce(follower, 2_000);
+  describe('a timer that deletes itself', () => {
+    function addOnce(registry: SchedulerRegistry, reports: Reports, ms = 10): void {
+      const fire = async (): Promise<void> => {
+        registry.deleteTimeout('once');
+        await stage.sleep(100);
+        await reports.send();
+      };
+      registry.addTimeout(
+        'once',
+        setTimeout(() => void fire(), ms),
+      );
+    }
+    const addOn = (node: TestNode, ms?: number): void =>
+      addOnce(node.get(SchedulerRegistry), node.get(Reports), ms);
+
+    it.each([20, 60_000])(
+      'gives one run if all replicas have it, and a follower is %i ms late',
+      async (lateMs) => {
+        const { cluster, leader } = await start();
+        for (const node of cluster.nodes) addOn(node, node === leader ? 1_000 : 1_000 + lateMs);
+        await cluster.advance(70_000);
+        expect(runs).toBe(1);
+      },
+    );
+
+    it.each([20, 60_000])(
+      'gives one run if a message adds it, and a follower is %i ms late',
+      async (lateMs) => {
+        const { cluster, leader } = await start();
+        for (const node of cluster.nodes)
+          node.get(ClusterBus).handle('order', async () => {
+            if (node !== leader) await stage.sleep(lateMs);
+            addOn(node);
+          });
+        await cluster.advance(1_000);
+        await cluster.finish(notify(leader));
+        await cluster.advance(70_000);
+        expect(runs).toBe(1);
+      },
+    );
+
+    it.each([200, 60_000])('runs again if a follower adds it %i ms after the leader', async (laterMs) => {
+      const { cluster, leader, follower } = await start();
+      addOn(leader);
+      await cluster.advance(laterMs);
+      addOn(follower);
+      await cluster.advance(1_000);
+      expect(runs).toBe(2);
+    });
+  });
+
+  it('a timer that its run has deleted on the leader makes no further run', async () => {
+    const { cluster, leader } = await start();
+    work = () => leader.get(SchedulerRegistry).deleteInterval('poll');
+    for (const node of cluster.nodes) {
+      const poll = setInterval(() => void node.get(Reports).send(), 10_000);
+      node.get(SchedulerRegistry).addInterval('poll', poll);
+    }
+    await cluster.advance(120_000);
     expect(runs).toBe(1);
-    await fireOnce(follower, 1_000);
+  });
+
+  it('a listener that a follower subscribes runs, although that of the leader has just ended', async () => {
+    const { cluster, leader, follower } = await start();
+    for (const node of [leader, follower]) {
+      SUBSCRIBERS['a subscriber of events$ that takes one event']!(node, () => node.get(Reports).send());
+      await cluster.finish(notify(follower));
+      await cluster.advance(1_000);
+    }
     expect(runs).toBe(2);
   });
 

@@ -1,7 +1,14 @@
 /** The ticks and runs of a leader-only `@Cron()` through shutdowns, renames and faults, with Nest's own timers in virtual time (L15). */
 import { Inject, Injectable, type Provider, type Type } from '@nestjs/common';
 import { Cron, Interval, SchedulerRegistry, type CronOptions } from '@nestjs/schedule';
-import { Cluster, ClusterCrons, LeaderOnly } from '@nest-cluster/core';
+import {
+  Cluster,
+  ClusterCron,
+  ClusterCrons,
+  ClusterLeadership,
+  LeaderOnly,
+  OnClusterSchedule,
+} from '@nest-cluster/core';
 import type { ClusterTestingOptions, TestNode } from '@nest-cluster/testing';
 import { CronJob, CronTime } from 'cron';
 import { checkRule, replaceMethod } from '../store/rules.fixture.js';
@@ -120,6 +127,51 @@ describe.each(BACKENDS)('L15 on the %s', (backend) => {
     await advanceTo(29);
     expect([await closedAt, ends]).toEqual([23, [3, 13, 23]]);
     expect(runs).toEqual({ job: [0], nightly: [23], awaited: [23], other: [0, 10, 20] });
+  });
+
+  it('a node that leads on runs the jobs of the cluster, and each tick that a wait would lose', async () => {
+    const note = (name: string): void => void (runs[name] ??= []).push(second());
+    @Injectable()
+    class Jobs {
+      constructor(@Inject(ClusterLeadership) private readonly leadership: ClusterLeadership) {}
+
+      @ClusterCron('8,16 0 2 * * *', { name: 'sync', timeZone: 'UTC' })
+      sync(): void {
+        note('sync');
+      }
+
+      @ClusterCron('0 0 2 * * *', { name: 'copy', timeZone: 'UTC' })
+      @LeaderOnly()
+      async copy(): Promise<void> {
+        const { signal } = this.leadership;
+        await stage.sleep(12_000);
+        if (!signal.aborted) note('copied');
+      }
+
+      @OnClusterSchedule('mail')
+      mail(): void {
+        note('mail');
+      }
+    }
+    const cluster = await start(
+      [
+        defineJob('job', '0 0 2 * * *', { waitForCompletion: true }, () => stage.sleep(50_000)),
+        defineJob('strict', '10 0 2 * * *', { threshold: 2_000 }),
+        defineJob('nightly', '7 0 2 * * *'),
+        Jobs,
+      ],
+      { backend },
+    );
+    const [{ app }, other] = [cluster.leader!, stage.followers[0]!];
+    await cluster.finish(
+      other.get(ClusterCrons).schedule('mail', { name: 'ada', at: new Date(NIGHT + 14_000) }),
+    );
+    await advanceTo(1);
+    const closed = app.close();
+    await advanceTo(60);
+    await closed;
+    expect(runs).toEqual({ job: [0], strict: [10], sync: [8, 16], copied: [12], mail: [14], nightly: [36] });
+    expect(stage.lines).toEqual([expect.stringContaining('still runs 30 s after its signal aborted')]);
   });
 
   it('a shutdown also leads on for a job of the registry that does leader work', async () => {

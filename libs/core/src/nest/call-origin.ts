@@ -2,21 +2,16 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Publication } from '../planes/index.js';
 
-/**
- * A timer or a listener that removes itself does so on the leader before the calls of the followers arrive, and nothing tells those from
- * the calls of a new one with that name. So it still counts for this time after it has last fired, in milliseconds.
- */
-export const REMOVED_MS = 30_000;
-
 export type TimerKind = 'cron' | 'interval' | 'timeout';
 
+/** `since` is the monotonic time at which it was set up, as `dateSetUp` gives it. */
 type Trigger =
   /** A timer with a decorator. */
   | { readonly kind: 'decorated'; readonly noteWork?: NoteWork }
   /** A timer that the application has added to `SchedulerRegistry`. */
-  | { readonly kind: TimerKind; readonly name: string; readonly noteWork?: NoteWork }
+  | { readonly kind: TimerKind; readonly name: string; readonly since: number; readonly noteWork?: NoteWork }
   /** A listener, with the type of its event. */
-  | { readonly kind: 'listener'; readonly name: string; readonly type: string }
+  | { readonly kind: 'listener'; readonly name: string; readonly type: string; readonly since?: number }
   /** A handler of a published message. */
   | { readonly kind: 'message'; readonly name: string; readonly publication: Publication }
   /** A handler of a request, or of a message to this node alone. */
@@ -32,6 +27,7 @@ type NoteWork = (election: object) => void;
 
 const storage = new AsyncLocalStorage<CallOrigin>();
 const sharing = new AsyncLocalStorage<true>();
+const awaiting = new AsyncLocalStorage<true>();
 let isNeeded = false;
 
 /** Until an application asks for origins, its events and messages do not pay for them. */
@@ -57,6 +53,29 @@ export function runShared<Result>(act: () => Result): Result {
 
 export function isSharedEvent(): boolean {
   return isNeeded && sharing.getStore() === true;
+}
+
+/** `act` is the run of a cron job with `waitForCompletion`, for which Nest's shutdown waits. */
+export function runAwaited<Result>(act: () => Result): Result {
+  return awaiting.run(true, act);
+}
+
+export function isAwaitedRun(): boolean {
+  return isNeeded && awaiting.getStore() === true;
+}
+
+/**
+ * When a timer or a listener that is added now counts as set up. What the start adds is as old as its process, and what a timer or a
+ * listener adds is as old as that, because the other replicas add it too, however much earlier.
+ */
+export function dateSetUp(now: number, isStarting: boolean): number {
+  const origin = currentOrigin();
+  if (isStarting) return -Infinity;
+  return origin === undefined || origin.kind === 'single' ? now : dateOrigin(origin);
+}
+
+export function dateOrigin(origin: CallOrigin): number {
+  return ('since' in origin ? origin.since : undefined) ?? -Infinity;
 }
 
 export function currentOrigin(): CallOrigin | undefined {

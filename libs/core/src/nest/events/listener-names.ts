@@ -1,9 +1,8 @@
 /** The listeners of this node, by names that are the same on all nodes. The leader drops a follower's call from one that it has too (L14). */
 import { hashText } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import { REMOVED_MS, runFrom } from '../call-origin.js';
-
-const REMOVED_MAX = 1_000;
+import { dateSetUp, runFrom } from '../call-origin.js';
+import { LastFirings } from '../last-firings.js';
 
 export interface NamedListener {
   /** `act` handles an event of this type, so its calls come from this listener. */
@@ -18,20 +17,26 @@ export function nameListener(label: string, listener: (event: never) => unknown)
 
 export class ListenerNames {
   private readonly counts = new Map<string, number>();
-  /** The monotonic time of the last event of each removed listener. */
-  private readonly removed = new Map<string, number>();
+  private readonly removed = new LastFirings();
+  private isStarting = true;
 
   constructor(private readonly runtime: Runtime) {}
 
+  /** The bootstrap hooks have ended. */
+  endStart(): void {
+    this.isStarting = false;
+  }
+
   add(name: string): NamedListener {
     const { counts, removed, runtime } = this;
+    const since = dateSetUp(runtime.mono(), this.isStarting);
     let heardAt: number | undefined;
     let isRemoved = false;
     counts.set(name, (counts.get(name) ?? 0) + 1);
     return {
       hear: (type, act) => {
         heardAt = runtime.mono();
-        return runFrom({ kind: 'listener', name, type }, act);
+        return runFrom({ kind: 'listener', name, type, since }, act);
       },
       remove: () => {
         if (isRemoved) return;
@@ -39,15 +44,13 @@ export class ListenerNames {
         const left = (counts.get(name) ?? 0) - 1;
         if (left > 0) counts.set(name, left);
         else counts.delete(name);
-        if (heardAt === undefined) return;
-        removed.delete(name);
-        removed.set(name, heardAt);
-        if (removed.size > REMOVED_MAX) removed.delete(removed.keys().next().value ?? '');
+        if (heardAt !== undefined) removed.note(name, heardAt);
       },
     };
   }
 
-  has(name: string): boolean {
-    return this.counts.has(name) || this.runtime.mono() < (this.removed.get(name) ?? -Infinity) + REMOVED_MS;
+  /** Whether this node has the listener, or has had one that got an event since this monotonic time. */
+  has(name: string, since: number): boolean {
+    return this.counts.has(name) || this.removed.hasFiredSince(name, since);
   }
 }

@@ -3,6 +3,7 @@
  * long term does not accumulate listeners. The lease is released only after all work has ended (L4, L9).
  */
 import { ClusterError, TransientMap } from '@nest-cluster/protocol';
+import { isAwaitedRun } from '../call-origin.js';
 import { LeasedWork, leaseSignal } from '../lease-signal.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 
@@ -31,8 +32,8 @@ export class LeaderTerm {
   private readonly running = new TransientMap<LeaderWork, AbortController>();
   /** The running calls of listeners, and the work inside them. */
   private readonly ofEvents = new Set<LeaderWork>();
-  /** The work that a shutdown has aborted ahead of the term, and the work inside it. */
-  private readonly lingering = new Set<LeaderWork>();
+  /** The running work of cron jobs that Nest awaits, each with the work that has started it. */
+  private readonly awaited = new Map<LeaderWork, LeaderWork | undefined>();
   /** The running handlers of the start and of the end of this term. */
   readonly handlers = new Set<TermHandler>();
   /** The running work that only the lease keeps from overlapping with that of the next leader. */
@@ -108,14 +109,14 @@ export class LeaderTerm {
     // The record of a job keeps its runs apart, so the other jobs need not wait for one.
     if (kind !== 'run') this.guarded.add(work);
     if (kind === 'event' || (outer && this.ofEvents.has(outer))) this.ofEvents.add(work);
-    if (outer && this.lingering.has(outer)) this.lingering.add(work);
+    if (isAwaitedRun()) this.awaited.set(work, outer);
     return work;
   }
 
   finish(work: LeaderWork): void {
     if (this.running.get(work) === undefined) return;
     this.running.delete(work);
-    this.lingering.delete(work);
+    this.awaited.delete(work);
     this.ofEvents.delete(work);
     this.settle();
     if (this.guarded.delete(work)) this.reviewRenewals();
@@ -128,14 +129,14 @@ export class LeaderTerm {
     this.reviewRenewals();
   }
 
-  /** Aborts the running work of a term that goes on. Returns a function after whose call that work no longer keeps the lease. */
-  abortCalledWork(): () => void {
+  /**
+   * Aborts the work that Nest awaits, while the term goes on. Any other work would count as finished if it ended on its signal now.
+   * Returns a function after whose call the awaited work no longer keeps the lease.
+   */
+  abortAwaitedWork(): () => void {
     const reason = new ClusterError('CLUSTER_NOT_LEADER', 'this node is shutting down');
-    for (const [work, controller] of this.running) {
-      this.lingering.add(work);
-      inCleanContext(() => controller.abort(reason));
-    }
-    return () => this.lingering.forEach((work) => this.finish(work));
+    for (const work of this.awaited.keys()) inCleanContext(() => this.running.get(work)?.abort(reason));
+    return () => [...this.awaited].flat().forEach((work) => work && this.finish(work));
   }
 
   /** Aborts running work before the lease expires, because a renewal is overdue. */

@@ -358,9 +358,9 @@ export abstract class Leadership {
     return this.attempt(work, kind);
   }
 
-  /** @internal As `LeaderTerm.abortCalledWork`. Undefined unless this node leads. */
-  abortCalledWork(): (() => void) | undefined {
-    return this.isLeading ? this.term?.abortCalledWork() : undefined;
+  /** @internal As `LeaderTerm.abortAwaitedWork`. Undefined unless this node leads. */
+  abortAwaitedWork(): (() => void) | undefined {
+    return this.isLeading ? this.term?.abortAwaitedWork() : undefined;
   }
 
   /** @internal Leaves new calls to the next leader, and waits for the running ones. Resolves with the rest of the time. */

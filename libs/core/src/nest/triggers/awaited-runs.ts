@@ -4,6 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Runtime } from '../../ports/runtime.js';
+import { CronJobs } from '../crons/running/cron-jobs.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
@@ -11,7 +12,6 @@ import { TextLogger } from '../text-logger.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { holdsWithin } from '../with-timeout.js';
 import { isBusy, type NestCronJob } from './nest-cron-job.js';
-import { TimerJobs } from './timer-jobs.js';
 
 /** The longest time for which such a run keeps all other leader work on a node that shuts down, in milliseconds. */
 const LINGER_MS = 30_000;
@@ -23,7 +23,7 @@ export class AwaitedRuns {
 
   constructor(
     @Inject(LocalNode) node: LocalNode,
-    @Inject(TimerJobs) private readonly timers: TimerJobs,
+    @Inject(CronJobs) private readonly others: CronJobs,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
@@ -42,12 +42,12 @@ export class AwaitedRuns {
   }
 
   private async linger(): Promise<void> {
-    const releases = this.listElections().map((election) => election.abortCalledWork());
+    const releases = this.listElections().map((election) => election.abortAwaitedWork());
     if (releases.length === 0) return;
-    const drainTimers = this.timers.resumeFrequent(LINGER_MS);
+    const drainOthers = this.others.resume(LINGER_MS);
     const hasEnded = (): boolean => this.listElections().length === 0;
     await holdsWithin(LINGER_MS, hasEnded, this.runtime);
-    await drainTimers(this.options.shutdownTimeoutMs / 2);
+    await drainOthers(this.options.shutdownTimeoutMs / 2);
     if (hasEnded()) return;
     new TextLogger('ClusterLeadership').warn(
       `a cron job with waitForCompletion still runs ${LINGER_MS / 1_000} s after its signal aborted. It goes on, but this node no longer leads. Make the run end on its signal`,

@@ -1,4 +1,5 @@
 /** Reads and watches a `CronJob` of the package `cron`, which Nest mounts for each `@Cron()`. */
+import { runAwaited } from '../call-origin.js';
 import { zoneOfOffset } from '../crons/timing/cron-expression.js';
 import { describeRecurrence } from '../crons/timing/recurrence.js';
 import type { TimerTimes } from './timer-job.js';
@@ -25,6 +26,11 @@ export const isOn = (job: NestCronJob): boolean => Boolean(job.isActive ?? job.r
 
 /** Whether the job skips its ticks, and its `stop()` waits. */
 export const isBusy = (job: NestCronJob): boolean => Boolean(job.waitForCompletion && job.isCallbackRunning);
+
+/** `act` makes a run of the job. */
+export function runAsJob<Result>(job: NestCronJob, act: () => Result): Result {
+  return job.waitForCompletion ? runAwaited(act) : act();
+}
 
 export function readTimes(job: NestCronJob): TimerTimes {
   const { source, timeZone, utcOffset } = job.cronTime;

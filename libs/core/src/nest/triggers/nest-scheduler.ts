@@ -4,9 +4,10 @@
  */
 import type { OnApplicationBootstrap } from '@nestjs/common';
 import { isObject } from '../../ports/unknown-value.js';
-import { runFrom, type CallOrigin, type TimerKind } from '../call-origin.js';
+import { dateSetUp, runFrom, type TimerKind } from '../call-origin.js';
+import { LastFirings } from '../last-firings.js';
 import { copyIdentity, metadataOf, peekProperty, prototypeOf } from '../methods.js';
-import { divertTicks, type NestCronJob } from './nest-cron-job.js';
+import { divertTicks, runAsJob, type NestCronJob } from './nest-cron-job.js';
 
 /** By the value of `SCHEDULER_TYPE`. */
 const KINDS = [undefined, 'cron', 'timeout', 'interval'] as const;
@@ -34,6 +35,10 @@ export interface TimerOwner {
   takeTimer(kind: TimerKind, name: string, timer: object): boolean;
   /** The run of another cron job does leader work. */
   noteWork(job: NestCronJob, election: object): void;
+  /** The monotonic time. */
+  now(): number;
+  /** The bootstrap hooks have not ended. */
+  isStarting(): boolean;
 }
 
 export function kindOf(method: object): TimerKind | undefined {
@@ -45,6 +50,7 @@ export class NestScheduler {
   private readonly explorers: readonly Explorer[];
   private readonly orchestrators: readonly OnApplicationBootstrap[];
   private readonly watched = new WeakSet<object>();
+  private readonly firings = new LastFirings();
   private isMounting = false;
 
   constructor(
@@ -90,6 +96,11 @@ export class NestScheduler {
     return this.registries.some((registry) => registry.doesExist(kind, name));
   }
 
+  /** Whether the registry has this timer, or has had one with its name that fired since this monotonic time. */
+  hasHad(kind: TimerKind, name: string, since: number): boolean {
+    return this.has(kind, name) || this.firings.hasFiredSince(`${kind} ${name}`, since);
+  }
+
   /** Whether this interval is still in the registry under this name, and has not been cleared. */
   isRunning(name: string, handle: object): boolean {
     const holdsIt = (each: Registry): boolean =>
@@ -126,11 +137,20 @@ export class NestScheduler {
     if (!isObject(timer) || this.watched.has(timer)) return;
     this.watched.add(timer);
     if (this.isMounting && this.owner.takeTimer(kind, name, timer)) return;
-    const origin: CallOrigin = this.isMounting ? { kind: 'decorated' } : { kind, name };
-    if (kind === 'cron' && isCronJob(timer)) {
-      const noteWork = (election: object): void => this.owner.noteWork(timer, election);
-      divertTicks(timer, (fire) => runFrom({ ...origin, noteWork }, fire));
-    } else if (!this.isMounting) markHandle(timer, origin);
+    const { owner, firings, isMounting } = this;
+    const job = kind === 'cron' && isCronJob(timer) ? timer : undefined;
+    const origin = {
+      ...(isMounting
+        ? { kind: 'decorated' as const }
+        : { kind, name, since: dateSetUp(owner.now(), owner.isStarting()) }),
+      ...(job && { noteWork: (election: object): void => owner.noteWork(job, election) }),
+    };
+    const runTick = (tick: () => unknown): unknown => {
+      if (!isMounting) firings.note(`${kind} ${name}`, owner.now());
+      return runFrom(origin, tick);
+    };
+    if (job) divertTicks(job, (fire) => runTick(() => runAsJob(job, fire)));
+    else if (!isMounting) markHandle(timer, runTick);
   }
 }
 
@@ -145,10 +165,10 @@ function markMethod(instance: object, key: string): Callback | undefined {
 }
 
 /** The registry gets an interval or a timeout when it has its callback already, and nothing public leads to that. */
-function markHandle(handle: object, origin: CallOrigin): void {
+function markHandle(handle: object, runTick: (tick: () => unknown) => unknown): void {
   const callback: unknown = Reflect.get(handle, '_onTimeout');
   if (typeof callback !== 'function') return;
-  const marked: Callback = (...args) => runFrom(origin, () => Reflect.apply(callback, handle, args));
+  const marked: Callback = (...args) => runTick(() => Reflect.apply(callback, handle, args));
   Reflect.set(handle, '_onTimeout', marked);
 }
 

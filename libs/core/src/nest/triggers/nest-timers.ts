@@ -26,7 +26,7 @@ import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { AwaitedRuns } from './awaited-runs.js';
-import { divertTicks, isBusy, isOn, readTimes, type NestCronJob } from './nest-cron-job.js';
+import { divertTicks, isBusy, isOn, readTimes, runAsJob, type NestCronJob } from './nest-cron-job.js';
 import { kindOf, NestScheduler } from './nest-scheduler.js';
 import { RunRequests } from './run-requests.js';
 import { listOverridden, listTimedMethods, type TimedMethod } from './timed-methods.js';
@@ -98,6 +98,8 @@ export class NestTimers {
         return timer !== undefined;
       },
       noteWork: (job, election) => this.awaited.noteWork(job, election as Leadership),
+      now: () => this.runtime.mono(),
+      isStarting: () => !this.node.isOpen,
     }));
     scheduler.watch();
     trackOrigins();
@@ -156,9 +158,9 @@ export class NestTimers {
     // A timer that misses its first time fires before Nest has registered it.
     if (job === undefined) return undefined;
     this.awaited.noteWork(job, this.findElection(timer));
-    if (takeRun === undefined) return call();
+    if (takeRun === undefined) return runAsJob(job, call);
     timer.takeRun = undefined;
-    const run = (async () => endOf(timer.target.call()))();
+    const run = runAsJob(job, async () => endOf(timer.target.call()));
     takeRun(run);
     return run.catch(() => undefined);
   }

@@ -15,8 +15,8 @@ import type { TimedMethod } from './timed-methods.js';
 export type Cause =
   /** Its number among the calls of its bootstrap hooks, and how long ago its process started. */
   | { readonly type: 'start'; readonly index: number; readonly ageMs: number }
-  /** `token` is that of the last leader that its node knew at the call. */
-  | { readonly type: 'source'; readonly source: Source; readonly token: number }
+  /** `token` is that of the last leader that its node knew at the call. `ageMs` is how long ago its source was set up. */
+  | { readonly type: 'source'; readonly source: Source; readonly token: number; readonly ageMs: number }
   /** A node of 0.9.0 has sent a message, which other nodes may have got too. */
   | { readonly type: 'former' };
 
@@ -37,7 +37,8 @@ export interface AnswerParts {
   readonly starts: StartRuns;
   readonly runtime: Runtime;
   readonly closing: AbortSignal;
-  readonly hasSource: (source: Source) => boolean;
+  /** Whether this node has the source, or has had one that fired since this monotonic time. */
+  readonly hasSource: (source: Source, since: number) => boolean;
   /** Takes an error that no caller gets. */
   readonly report: (timed: TimedMethod, error: unknown) => void;
 }
@@ -55,13 +56,13 @@ export class RunAnswers {
     private readonly findElection: () => Leadership,
     private readonly parts: AnswerParts,
   ) {
-    this.repeated = new RepeatedCalls(parts.hasSource, parts.closing, parts.runtime);
+    this.repeated = new RepeatedCalls(parts.closing, parts.runtime);
   }
 
   /** This node leads, and is about to run a call of its own. Returns false if another replica has made that call. */
   admitOwnCall(cause: Cause | undefined): boolean {
     this.calledAt = this.parts.runtime.mono();
-    if (cause?.type === 'source') this.repeated.noteOwnCall(cause.source, cause.token);
+    if (cause?.type === 'source') this.repeated.noteRun(cause.source, cause.token);
     return cause?.type !== 'start' || this.admitStart(cause);
   }
 
@@ -80,7 +81,7 @@ export class RunAnswers {
     const { call, fire = call } = this.timed;
     const attempt = election.serve(async (_signal, token) => {
       if (cause?.type === 'start' && !this.admitStart(cause)) return;
-      if (cause?.type === 'source' && !this.repeated.admit(cause.source, token, isOfTerm(), isOwn)) return;
+      if (cause?.type === 'source' && !this.admitSource(cause, token, isOwn)) return;
       await endOf(fires ? fire() : call());
     });
     if (!attempt.isDone) return { type: 'refused' };
@@ -91,6 +92,20 @@ export class RunAnswers {
       this.parts.report(this.timed, error);
     }
     return { type: 'ended' };
+  }
+
+  private admitSource(
+    { source, token: knownToken, ageMs }: Extract<Cause, { type: 'source' }>,
+    token: number,
+    isOwn: boolean,
+  ): boolean {
+    const { hasSource, runtime } = this.parts;
+    const isRepeated =
+      knownToken === token
+        ? !isOwn && hasSource(source, runtime.mono() - ageMs)
+        : this.repeated.hasRun(source, token);
+    if (!isRepeated) this.repeated.noteRun(source, token);
+    return !isRepeated;
   }
 
   private admitStart({ index, ageMs }: Extract<Cause, { type: 'start' }>): boolean {

@@ -11,7 +11,7 @@ import { watchUnheard } from '../application-call.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { ClusterMessage } from '../bus/cluster-message.js';
 import { decodeError } from '../bus/forwarded-errors.js';
-import { currentOrigin, type CallOrigin } from '../call-origin.js';
+import { currentOrigin, dateOrigin, type CallOrigin } from '../call-origin.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { InstanceMap } from '../instance-map.js';
@@ -70,7 +70,10 @@ export class RunRequests implements TimerCalls {
   ) {
     leadership.runRequests = this;
     explorer.inspect({ handler: (_method, label) => void this.listeners.add(label) });
-    node.register('requests for runs', { closed: () => this.closing.abort() });
+    node.register('requests for runs', {
+      opened: () => events.names.endStart(),
+      closed: () => this.closing.abort(),
+    });
   }
 
   add(methods: readonly TimedMethod[], scheduler: NestScheduler): void {
@@ -80,7 +83,7 @@ export class RunRequests implements TimerCalls {
       starts,
       runtime,
       closing: this.closing.signal,
-      hasSource: (source) => this.hasSource(source, scheduler),
+      hasSource: (source, since) => this.hasSource(source, since, scheduler),
       report: (timed, error) => this.report(timed, error),
     };
     for (const timed of methods) {
@@ -117,19 +120,19 @@ export class RunRequests implements TimerCalls {
     if (target) await this.ask(target, true, true).catch((error: unknown) => this.report(timed, error));
   }
 
-  private hasSource({ kind, name, publication }: Source, scheduler: NestScheduler): boolean {
+  private hasSource({ kind, name, publication }: Source, since: number, scheduler: NestScheduler): boolean {
     switch (kind) {
       case 'decorated':
         return true;
       case 'listener':
-        return this.listeners.has(name) || this.events.names.has(name);
+        return this.listeners.has(name) || this.events.names.has(name, since);
       case 'message':
         return (
           publication !== undefined &&
           this.node.started().data.bus.publications.reachesHandler(publication, name)
         );
       default:
-        return scheduler.has(kind, name);
+        return scheduler.hasHad(kind, name, since);
     }
   }
 
@@ -150,7 +153,8 @@ export class RunRequests implements TimerCalls {
     if (origin && (origin.within ?? election) === election) {
       if (origin.kind === 'former') return { type: 'former' };
       const source = findSource(origin);
-      if (source) return { type: 'source', source, token: election.lastToken };
+      const ageMs = Math.min(this.starts.ageMs, this.runtime.mono() - dateOrigin(origin));
+      if (source) return { type: 'source', source, token: election.lastToken, ageMs };
     }
     if (this.node.isOpen || this.node.shutdown.hasBegun) return undefined;
     target.startCalls = Math.min(target.startCalls + 1, START_CALLS_MAX);
@@ -189,13 +193,17 @@ export class RunRequests implements TimerCalls {
   private async request(target: Target, request: RunRequest): Promise<void> {
     const { timed, topic } = target;
     const { cause } = request;
-    const deadline = cause ? Infinity : this.runtime.mono() + PATIENCE_MS;
+    const askedAt = this.runtime.mono();
+    const deadline = cause ? Infinity : askedAt + PATIENCE_MS;
     for (;;) {
       const leader = this.findLeader(target);
       if (leader !== undefined) {
         if (cause?.type === 'source') target.shared.delete(nameSource(cause.source));
+        const waitedMs = Math.ceil(this.runtime.mono() - askedAt);
         const body =
-          cause?.type === 'start' ? { ...request, cause: { ...cause, ageMs: this.starts.ageMs } } : request;
+          cause && 'ageMs' in cause
+            ? { ...request, cause: { ...cause, ageMs: cause.ageMs + waitedMs } }
+            : request;
         const answer = await this.send(leader, topic, body);
         if (answer?.type === 'threw') throw decodeError(answer.error, []);
         if (answer?.type !== 'refused') return;

@@ -63,6 +63,7 @@ export interface TimerParts {
 
 export class TimerJob implements TimerState {
   readonly waitsForRun: boolean;
+  readonly threshold: number;
   /** Another node has a run that skips the ticks. */
   isBusyElsewhere = false;
   private readonly key: string;
@@ -88,6 +89,7 @@ export class TimerJob implements TimerState {
   ) {
     this.key = keyOf(timer.name);
     this.waitsForRun = timer.waitsForRun === true;
+    this.threshold = timer.threshold || Infinity;
     this.runningSince = this.toClock(timer.since);
     this.restedUntil = timer.isLate ? this.runningSince : 0;
     this.times = timer.times;
@@ -158,19 +160,6 @@ export class TimerJob implements TimerState {
     if (this.waitsForRun && !this.timer.isBusy?.()) await this.job?.awaitIdle();
   }
 
-  /**
-   * Lets a node that shuts down run the ticks again, if a wait of `waitMs` would merge them. Any other tick loses nothing by waiting for
-   * the next leader, while the shutdown could cut its run here. Returns the job if it takes runs again.
-   */
-  resumeIfFrequent(waitMs: number): CronJob | undefined {
-    const { schedule } = this.timing;
-    const first = schedule?.next(this.parts.clock.now()) ?? Infinity;
-    const second = first < Infinity ? (schedule?.next(first) ?? Infinity) : Infinity;
-    if (this.waitsForRun || !this.timer.election.isLeading || !(second - first <= waitMs)) return undefined;
-    this.job?.start();
-    return this.job;
-  }
-
   adjustPlan(plan: JobPlan, record: CronRecord | undefined): JobPlan | undefined {
     const { timer, timing } = this;
     const { candidate, clock, hold } = this.parts;
@@ -212,10 +201,10 @@ export class TimerJob implements TimerState {
 
   /** Under Nest, a tick is never too late because its process was. So `threshold` counts only the time for which the cluster holds it. */
   private measurePatience(): number {
-    const { threshold, election } = this.timer;
+    const { threshold } = this;
     const now = this.parts.runtime.mono();
-    if (!threshold || now - this.firedAt <= threshold) return Infinity;
-    return Math.max(threshold, Math.ceil(now - election.openSince));
+    if (now - this.firedAt <= threshold) return Infinity;
+    return Math.max(threshold, Math.ceil(now - this.timer.election.openSince));
   }
 
   /** A job without a plan sets no timer, and nothing else tells it that the wait for a better clock has ended. */

@@ -65,13 +65,6 @@ export class TimerJobs {
     return job;
   }
 
-  /** As `TimerJob.resumeIfFrequent`. Returns a function that ends this, and gives the last runs so many milliseconds. */
-  resumeFrequent(waitMs: number): (timeoutMs: number) => Promise<unknown> {
-    const jobs = [...this.all.values()].flatMap((job) => job.resumeIfFrequent(waitMs) ?? []);
-    return (timeoutMs) =>
-      settlesWithin(timeoutMs, Promise.all(jobs.map((job) => job.drain(timeoutMs))), this.parts.runtime);
-  }
-
   private review(): void {
     for (const job of this.all.values()) job.review();
   }

@@ -58,6 +58,8 @@ export class CronJob {
   private readonly driver: SchedulerDriver;
   private opening: Cancel | undefined;
   private isOpen = false;
+  /** The job has been open since its last start, so its `initialDelay` is over. */
+  private hasOpened = false;
   /** Whether this node could run the method when the scheduler last asked. The scheduler wakes all records when this becomes true. */
   private wasRunner = false;
   /** A bootstrap hook has asked for a run, and may be waiting for it. Only manual runs start (N10). */
@@ -195,6 +197,12 @@ export class CronJob {
     return this.parts.records.findKey(this.method.key, this.method.formerKeys);
   }
 
+  /** A tick that waits longer is skipped. */
+  private get patienceMs(): number {
+    const { missed, lateMs = missed === 'skip' ? 0 : Infinity } = this.method.rules;
+    return this.method.timer?.threshold ?? lateMs;
+  }
+
   private get takesRuns(): boolean {
     return this.isOpen || this.runsForHook;
   }
@@ -212,6 +220,7 @@ export class CronJob {
     this.opening?.();
     if (this.takesRuns) this.setOpen(false);
     this.self = { node: name, owner: incarnation };
+    this.hasOpened = false;
     if (isDisabled || this.parts.holdsWork) return;
     if (initialDelayMs === 0) return this.setOpen(true);
     this.opening = this.parts.runtime.background(Math.min(initialDelayMs, TIMER_MAX_MS), () =>
@@ -228,8 +237,8 @@ export class CronJob {
 
   /** Lets the current runs finish (C20). Further ticks wait for the next node, unless the shutdown would make them late. Never rejects. */
   async drain(timeoutMs: number): Promise<void> {
-    const { missed, lateMs = missed === 'skip' ? 0 : Infinity, guarantee } = this.method.rules;
-    if (guarantee === 'atMostOnce' || lateMs > PATIENT_MS) this.close();
+    const { guarantee } = this.method.rules;
+    if (guarantee === 'atMostOnce' || this.patienceMs > PATIENT_MS) this.close();
     const closer = this.caller.callingRun?.run;
     closer?.abort('closedNode', leaving());
     const earlier = new Set(this.runs.all.values());
@@ -248,6 +257,20 @@ export class CronJob {
     if ([...this.runs.all.values()].every((each) => earlier.has(each))) return;
     this.close();
     await this.runs.awaitMethods();
+  }
+
+  /**
+   * Opens the job again on a node that shuts down, but leads for up to `waitMs` more. The shutdown could cut a run that is never repeated,
+   * so such a tick is left to the next leader unless the wait would lose it. Returns true if the job takes runs.
+   */
+  resume(waitMs: number): boolean {
+    const { rules, timing, timer, runsOnAny } = this.method;
+    if (!this.hasOpened || runsOnAny || timer?.waitsForRun || !this.parts.leadership.isLeading) return false;
+    const first = timing?.schedule?.next(this.parts.clock.now()) ?? Infinity;
+    const isFrequent = first < Infinity && (timing?.schedule?.next(first) ?? Infinity) <= first + waitMs;
+    if (rules.guarantee === 'atMostOnce' && !isFrequent && this.patienceMs > PATIENT_MS) return false;
+    this.setOpen(true);
+    return true;
   }
 
   /** Closes the job, and asks the current runs to stop, so that another node repeats them. */
@@ -323,6 +346,7 @@ export class CronJob {
 
   private setOpen(isOpen: boolean): void {
     this.isOpen = isOpen;
+    this.hasOpened ||= isOpen;
     this.runsForHook = false;
     this.announceOffer();
     // A closed scheduler gets no changes. It must see that it does not lead, so that it wakes all records when it does again.

@@ -154,6 +154,12 @@ export class CronJobs {
     return () => job.abandon();
   }
 
+  /** As `CronJob.resume`. Returns a function that ends this, and gives the last runs so many milliseconds. */
+  resume(waitMs: number): (timeoutMs: number) => Promise<void> {
+    const resumed = [...this.jobs.values()].filter((job) => job.resume(waitMs));
+    return (timeoutMs) => this.drain(timeoutMs, resumed);
+  }
+
   private start(): void {
     if (this.isStarted) return;
     this.isStarted = true;
@@ -161,9 +167,9 @@ export class CronJobs {
     this.placement.completeOffers();
   }
 
-  private async drain(timeoutMs: number): Promise<void> {
+  private async drain(timeoutMs: number, jobs: Iterable<CronJob> = this.jobs.values()): Promise<void> {
     this.isStarted = false;
-    const finishing = Array.from(this.jobs.values(), (job) => job.drain(timeoutMs));
+    const finishing = Array.from(jobs, (job) => job.drain(timeoutMs));
     await settlesWithin(timeoutMs, Promise.all(finishing), this.runtime);
   }
 

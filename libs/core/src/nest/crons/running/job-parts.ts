@@ -24,6 +24,8 @@ export interface TimerState {
   describe(): Pick<JobOffer, 'runningSince' | 'isStopped' | 'isBusy'>;
   /** Nest's shutdown waits for its runs, so they may outlast the handover. */
   readonly waitsForRun: boolean;
+  /** A tick that waits longer for a leader is skipped, in milliseconds. */
+  readonly threshold: number;
   /** Returns undefined while the ticks must wait. */
   adjustPlan(plan: JobPlan, record: CronRecord | undefined): JobPlan | undefined;
 }
