@@ -1,7 +1,13 @@
 /** No other node can take over from a lone one, so a leader-only call waits until it leads again, also at the end of a term. */
 import { once } from 'node:events';
 import { Injectable } from '@nestjs/common';
-import { LeaderOnly, OnLeadershipAcquired, OnLeadershipLost } from '@nest-cluster/core';
+import {
+  ClusterLeadership,
+  ClusterStore,
+  LeaderOnly,
+  OnLeadershipAcquired,
+  OnLeadershipLost,
+} from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 
 let cluster: ClusterTestingModule;
@@ -54,3 +60,38 @@ it.each([
   await cluster.advance(20_000);
   expect(outcomes).toEqual(['saved']);
 });
+
+it.each(['engine', 'mesh'] as const)(
+  'leads again on the %s beside a loop that ignores its signal',
+  async (backend) => {
+    let saved = 0;
+    @Injectable()
+    class Sync {
+      constructor(
+        private readonly leadership: ClusterLeadership,
+        private readonly store: ClusterStore,
+      ) {}
+
+      @LeaderOnly()
+      async loop(nextRound: () => Promise<unknown>): Promise<void> {
+        while (await nextRound()) if (this.leadership.isLeader()) await this.store.set('saved', ++saved);
+      }
+    }
+    cluster = await ClusterTestingModule.start({
+      seed: 1,
+      backend,
+      nodes: ['shop@a'],
+      module: (node) => ({ imports: [node], providers: [Sync] }),
+    });
+    let beginRound = (_goesOn: boolean): void => undefined;
+    const ended = cluster.leader!.get(Sync).loop(() => new Promise((resolve) => (beginRound = resolve)));
+    await cluster.advance(1_000);
+    await cluster.skip(30_000);
+    await cluster.advance(30_000);
+    beginRound(true);
+    await cluster.advance(1_000);
+    beginRound(false);
+    await cluster.finish(ended);
+    expect(saved).toBe(1);
+  },
+);

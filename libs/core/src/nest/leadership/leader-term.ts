@@ -129,6 +129,11 @@ export class LeaderTerm {
     this.reviewRenewals();
   }
 
+  /** Stops waiting for the called work. */
+  forgetCalledWork(): void {
+    for (const work of this.running.keys()) this.finish(work);
+  }
+
   /**
    * Aborts the work that Nest awaits, while the term goes on. Any other work would count as finished if it ended on its signal now.
    * Returns a function after whose call the awaited work no longer keeps the lease.

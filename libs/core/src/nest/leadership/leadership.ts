@@ -557,6 +557,16 @@ export abstract class Leadership {
     this.renewals.stop();
     term.lost(reason);
     reports?.reportEnd(reason);
+    this.limitCalledWork(term);
+  }
+
+  /** Once the lease has expired, any other node may lead beside work that ignores its signal. So may this one, which could be the only one. */
+  private limitCalledWork(term: LeaderTerm): void {
+    if (!term.hasCalledWork) return;
+    this.runtime.background(CLEAN_UP_MS, () => {
+      if (this.holds(term.token)) this.limitCalledWork(term);
+      else if (!this.isEndingWork) term.forgetCalledWork();
+    });
   }
 
   private leaderChanged(leader: LeaderView | null): void {
