@@ -13,7 +13,7 @@ export { leaseTiming } from '@nest-cluster/protocol';
 export { answerWithin, orAborted, untilAborted, withAnySignal, withOwnSignal } from './ports/abort.js';
 export { monotonicMs } from './ports/clock.js';
 export { BACKGROUND_RUNTIME, pause, type Cancel } from './ports/runtime.js';
-export { afterWaiting } from './ports/wait-clock.js';
+export { afterWaiting, Watchdog } from './ports/wait-clock.js';
 // Requests.
 export { ChangeFollower, type ChangePage } from './nest/store/engine/change-follower.js';
 export { decodeNotice, encodeNotice } from './nest/store/engine/change-notice.js';

@@ -80,6 +80,8 @@ export { NO_LOCK } from './nest/locks/lock.js';
 export { currentWork, runWork, unfenced } from './nest/leadership/current-work.js';
 export { slotKeyOf } from './nest/locks/lock-names.js';
 export { PermitSearch } from './nest/locks/permit-search.js';
+export type { RequestCounts } from './nest/store/records/request-counts.js';
+export { Watchdog } from './ports/wait-clock.js';
 export type { SessionRecords } from './nest/store/records/session-records.js';
 export { RateCall } from './nest/rate-limiter/rate-call.js';
 export { checkedPause, checkRateKey, rateRequestOf } from './nest/rate-limiter/rate-options.js';

@@ -16,6 +16,7 @@ export function keyOf(
     | 'locks'
     | 'sessions'
     | 'records'
+    | 'counts'
     | 'packets'
     | 'schedules',
   name?: string,

@@ -3,6 +3,7 @@ import type { ClusterEngine, EngineConnection, PubSub, WithDurations } from '@ne
 import { openerFor } from './clients.js';
 import { RedisConnection, type RedisAccess } from './connection.js';
 import { keyOf } from './keys.js';
+import { RedisCounts } from './records/redis-counts.js';
 import { RedisRecords } from './records/redis-records.js';
 import { RedisLeaseServer } from './redis-lease.js';
 import { MAY_LISTEN, redisLookout } from './redis-lookout.js';
@@ -55,6 +56,7 @@ async function connectCluster(
     lookout: redisLookout(connection, { sessions, packets, lease: keyOf(prefix, cluster, 'lease') }),
     schedules: new RedisSchedules(shared, keyOf(prefix, cluster, 'schedules'), store),
     records: new RedisRecords(shared, keyOf(prefix, cluster, 'records')),
+    counts: new RedisCounts(shared, keyOf(prefix, cluster, 'counts')),
     space: (name) => spaces[name],
     storeHeadAtLock: () => spaces.locks.storeHead,
     close: async () => connection.close(),

@@ -13,6 +13,7 @@ import {
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Decision, type Limits } from './count.js';
 import { ALL_NODES, CountingNodes, keyOf, type Names } from './counting-nodes.js';
+import { CountsInEngine } from './counts-in-engine.js';
 import { ExactCounts, LateCountError } from './exact-counts.js';
 import { HeldCounts } from './held-counts.js';
 import { LocalCounts } from './local-counts.js';
@@ -48,6 +49,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   private readonly held: HeldCounts;
   private readonly nodes: CountingNodes;
   private readonly exactCounts: ExactCounts | undefined;
+  private readonly inEngine: CountsInEngine | undefined;
   /** With `exact: true`, nodes of 0.8.0 use only the key without a node. Without that option, they read only keys with one. */
   private readonly exactKeyAt: 0 | 1;
   private readonly writes = new Set<Promise<void>>();
@@ -69,6 +71,8 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     });
     noteUnknown('ClusterThrottlerStorage', options, ['exact']);
     this.exactCounts = flagOption('exact', options.exact, true) ? new ExactCounts(store) : undefined;
+    // A mock of the store has no such counts.
+    this.inEngine = store.requestCounts && new CountsInEngine(store.requestCounts, runtimeOf(store));
     this.exactKeyAt = flagOption('exact', options.exact, false) ? 0 : 1;
   }
 
@@ -129,13 +133,12 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   }
 
   private async countExactly(counts: ExactCounts, id: string, limits: Limits): Promise<Answer> {
-    const key = exactKeysOf(id)[this.exactKeyAt];
-    const names = this.nodes.read(runtimeOf(this.store).mono());
-    const own = this.readOwn(id, names);
-    const answer = await counts.count(key, limits, [
-      ...(own ? [own] : []),
-      ...this.readOthers(id, names, key),
-    ]);
+    const { inEngine } = this;
+    let answer = inEngine?.takes(limits) ? await inEngine.count(id, limits, this.readAll(id)) : undefined;
+    if (answer === undefined) {
+      const key = exactKeysOf(id)[this.exactKeyAt];
+      answer = await counts.count(key, limits, [...this.readAll(id, key), ...this.readLast(id)]);
+    }
     if (!answer.isBlocked) this.succeeded();
     return answer;
   }
@@ -172,15 +175,25 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   }
 
   private decideHere(id: string, names: Names, limits: Limits, now: number): Decision {
-    const others = [...this.readOthers(id, names), ...this.readLate(id)];
+    const others = [...this.readOthers(id, names), ...this.readLast(id), ...this.readLate(id)];
     return decide(this.readOwn(id, names), others, limits, now);
+  }
+
+  private readAll(id: string, except?: string): Count[] {
+    const names = this.nodes.read(runtimeOf(this.store).mono());
+    const [own, others] = [this.readOwn(id, names), this.readOthers(id, names, except)];
+    return own ? [own, ...others] : others;
+  }
+
+  private readLast(id: string): Count[] {
+    return this.inEngine?.readLast(id) ?? [];
   }
 
   private readOwn(id: string, { self }: Names): Count | undefined {
     return this.unwritten.get(id, runtimeOf(this.store).wall()) ?? countIn(this.store.peek(keyOf(id, self)));
   }
 
-  /** Both ways to count see the counts of the other, so a client gains nothing from an outage, an update or a change of `exact`. */
+  /** All ways to count see the counts in the store, so a client gains nothing from an outage or an update. */
   private readOthers(id: string, names: Names, except?: string): Count[] {
     const keys = [...exactKeysOf(id), ...names.othersOf(id).map((node) => keyOf(id, node))];
     const stored = keys.map((key) => (key === except ? undefined : countIn(this.store.peek(key))));
@@ -199,7 +212,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   private countAlone(id: string, limits: Limits): Answer {
     const now = runtimeOf(this.store).wall();
     const known = this.unwritten.get(id, now);
-    const others = [...(known ? [known] : []), ...this.readLate(id)];
+    const others = [...(known ? [known] : []), ...this.readLast(id), ...this.readLate(id)];
     const { answer, next } = decide(this.alone.get(id, now), others, limits, now);
     if (next !== undefined) this.alone.set(id, next, limits.ttl, now);
     return answer;

@@ -65,8 +65,7 @@ export function decide(
   const windowEnd = openUntil === Infinity ? now + ttl : openUntil;
   const freeAt = blockDuration > 0 ? blockedUntil : before === 0 ? windowEnd : oldest + ttl;
 
-  const step = limit > TIMES_MAX ? Math.max(1, Math.ceil(ttl / TIMES_MAX)) : 1;
-  const at = Math.max(lastBlock, Math.floor(now / step) * step);
+  const at = Math.max(lastBlock, timeOfHit(limits, now));
   const hits = own?.hits.filter(isLive) ?? [];
   if (isCounted) {
     const index = hits.findLastIndex((hit) => hit[0] === at);
@@ -82,6 +81,11 @@ export function decide(
     },
     next: isCounted || openUntil === Infinity ? { hits, windowEnd, blockedUntil } : undefined,
   };
+}
+
+export function timeOfHit({ ttl, limit }: Limits, now: number): number {
+  const step = limit > TIMES_MAX ? Math.max(1, Math.ceil(ttl / TIMES_MAX)) : 1;
+  return Math.floor(now / step) * step;
 }
 
 /** The store keeps counts as text, which takes less memory than lists. */

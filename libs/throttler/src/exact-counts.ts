@@ -3,14 +3,17 @@ import { ClusterError, type ClusterStore } from '@nest-cluster/core';
 import { runtimeOf, type Cancel } from '@nest-cluster/core/internal';
 import { countIn, decide, type Answer, type Count, type Limits } from './count.js';
 
-/** Maximum time that a request waits for the leader, in milliseconds. */
-const WAIT_MS = 1_000;
+/** Maximum time that a request waits for the leader or the engine, in milliseconds. */
+export const WAIT_MS = 1_000;
 const SILENT = `the leader has not answered within ${WAIT_MS} ms`;
 
-/** The leader has not answered in time, but it may still count the request. */
+/** The leader or the engine has not answered in time, but it may still count the request. */
 export class LateCountError extends ClusterError {
-  constructor(readonly written: Promise<unknown>) {
-    super('CLUSTER_CALL_TIMEOUT', SILENT);
+  constructor(
+    readonly written: Promise<unknown>,
+    message = SILENT,
+  ) {
+    super('CLUSTER_CALL_TIMEOUT', message);
   }
 }
 

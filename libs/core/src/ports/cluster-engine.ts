@@ -3,6 +3,7 @@
  * An adapter stores, compares and notifies. All rules are in this package, and are the same for each engine.
  */
 import type { ContactRegistry } from './contact-registry.js';
+import type { EngineCounts } from './engine-counts.js';
 import type { EngineRecords } from './engine-records.js';
 import type { LeaseServer } from './lease-register.js';
 import type { ScheduleIndex } from './schedule-index.js';
@@ -90,6 +91,8 @@ export interface EngineConnection {
   readonly schedules?: ScheduleIndex;
   /** Optional. Holds the web sessions, which are otherwise entries of `store`. */
   readonly records?: EngineRecords;
+  /** Optional. Holds the counts of the throttler, which are otherwise entries of `store`. */
+  readonly counts?: EngineCounts;
   /** Returns the same object for each call with a name. `store` has the same entries that a mesh keeps in this engine. */
   space(name: EngineSpaceName): EngineSpace;
   /**

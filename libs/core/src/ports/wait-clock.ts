@@ -14,20 +14,37 @@ type Timers = Pick<Runtime, 'mono' | 'after'>;
 export class WaitClock {
   private blockedMs = 0;
   private waits = 0;
-  private pulse: { readonly lateAt: number; readonly cancel: Cancel } | undefined;
+  /** The pulse counts as late from this time on. Infinity between waits. */
+  private lateAt = Infinity;
+  private cancelPulse: Cancel | undefined;
+  private endedAt = -Infinity;
+  private isFrequent = false;
 
-  constructor(private readonly timers: Timers) {}
+  constructor(
+    private readonly timers: Timers,
+    /** Called at each pulse of a wait. */
+    private readonly pulsed?: () => void,
+  ) {}
 
   /** Monotonic milliseconds. */
-  readonly mono = (): number => Math.min(this.timers.mono(), this.pulse?.lateAt ?? Infinity) - this.blockedMs;
+  readonly mono = (): number => Math.min(this.timers.mono(), this.lateAt) - this.blockedMs;
 
   /** Blocks are only noticed until the matching `endWait`, so that an idle process can sleep. */
   beginWait(): void {
-    if (this.waits++ === 0) this.startPulse();
+    if (this.waits++ > 0) return;
+    const now = this.timers.mono();
+    this.isFrequent = now - this.endedAt < JITTER_MS;
+    this.expectPulse(now);
   }
 
+  /** If one wait follows the other, the next one takes over the timer. Setting a new one costs as much as a small request. */
   endWait(): void {
-    if (--this.waits === 0) this.stopPulse();
+    if (--this.waits > 0) return;
+    this.endedAt = this.timers.mono();
+    this.countBlock(this.endedAt);
+    if (this.isFrequent) return;
+    this.cancelPulse?.();
+    this.cancelPulse = undefined;
   }
 
   /** Settles like the work, which counts as a wait. */
@@ -58,21 +75,54 @@ export class WaitClock {
 
   /** The milliseconds that this clock has left out so far. */
   measureBlocks(): number {
-    return this.blockedMs + Math.max(0, this.timers.mono() - (this.pulse?.lateAt ?? Infinity));
+    return this.blockedMs + Math.max(0, this.timers.mono() - this.lateAt);
   }
 
-  private startPulse(): void {
-    const cancel = this.timers.after(PULSE_MS, () => {
-      this.stopPulse();
-      this.startPulse();
+  private expectPulse(now: number): void {
+    this.lateAt = now + PULSE_MS + JITTER_MS;
+    this.cancelPulse ??= this.timers.after(PULSE_MS, () => {
+      this.cancelPulse = undefined;
+      if (this.waits === 0) return;
+      const at = this.timers.mono();
+      this.countBlock(at);
+      this.expectPulse(at);
+      this.pulsed?.();
     });
-    this.pulse = { lateAt: this.timers.mono() + PULSE_MS + JITTER_MS, cancel };
   }
 
-  private stopPulse(): void {
-    this.blockedMs = this.measureBlocks();
-    this.pulse?.cancel();
-    this.pulse = undefined;
+  private countBlock(now: number): void {
+    this.blockedMs += Math.max(0, now - this.lateAt);
+    this.lateAt = Infinity;
+  }
+}
+
+/** The deadline of one wait after another, with the precision of a pulse. Frequent waits set no timer of their own. */
+export class Watchdog {
+  private readonly clock: WaitClock;
+  private dueAt: number | undefined;
+
+  /** Calls `expired` when a wait has lasted for `ms` in which the event loop was not blocked. */
+  constructor(
+    private readonly ms: number,
+    expired: () => void,
+    timers: Timers,
+  ) {
+    this.clock = new WaitClock(timers, () => {
+      if (this.clock.mono() < (this.dueAt ?? Infinity)) return;
+      this.end();
+      expired();
+    });
+  }
+
+  /** Replaces a wait that is under way. */
+  begin(): void {
+    if (this.dueAt === undefined) this.clock.beginWait();
+    this.dueAt = this.clock.mono() + this.ms;
+  }
+
+  end(): void {
+    if (this.dueAt !== undefined) this.clock.endWait();
+    this.dueAt = undefined;
   }
 }
 

@@ -20,6 +20,8 @@ export const SCHEMA = '"{schema}"';
 /** A column that makes the commit wait for the disk and for synchronous standbys. It keeps the one setting that waits longer. */
 export const DURABILITY = `set_config('synchronous_commit',
   case current_setting('synchronous_commit') when 'remote_apply' then 'remote_apply' else 'on' end, true) as durability`;
+/** A column that lets the commit return before it is on the disk. */
+export const NO_DURABILITY = `set_config('synchronous_commit', 'off', true) as durability`;
 
 /**
  * The end of a query for the row with this primary key, in a table with another index that begins with the cluster. Both cost the same

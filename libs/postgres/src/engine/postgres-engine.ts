@@ -15,6 +15,7 @@ import { ServerFacts } from '../client/server-facts.js';
 import { contactsIn, contactTable } from '../discovery/contact-table.js';
 import { leasesIn } from '../lease/postgres-lease.js';
 import { ScheduleTable } from '../schedules/schedule-table.js';
+import { PostgresCounts } from '../records/postgres-counts.js';
 import { PostgresRecords } from '../records/postgres-records.js';
 import { resolveEngine, type PostgresEngineOptions } from '../settings.js';
 import { EntryStore } from '../store/entry-store.js';
@@ -78,6 +79,7 @@ async function connectCluster(
     lookout: postgresLookout({ database: shared, table: contacts, pubSub, intactMs }, cluster),
     schedules,
     records: new PostgresRecords(laneOf(bulk), schema, cluster),
+    counts: new PostgresCounts(laneOf(bulk), schema, cluster),
     space: (name) => spaces[name],
     intactMs,
     watchSplit: (report) => void (schema.reportSplit = report),

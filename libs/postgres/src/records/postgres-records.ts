@@ -13,7 +13,7 @@ const INDEXES = { nest_cluster_records_expires: '(cluster, expires)' };
 
 const READS_MAX = 128;
 /** Number of rows of a page, a sweep or a sample. */
-const ROWS_MAX = 1_000;
+export const ROWS_MAX = 1_000;
 /** Room of a row and its indexes besides its bytes. */
 const RECORD_BYTES = 200;
 /** The characters of keys in the order of the index. */
@@ -34,7 +34,7 @@ export class PostgresRecords implements EngineRecords {
     schema: Schema,
     private readonly cluster: string,
   ) {
-    this.table = new Table(database, schema, NAME, COLUMNS, '', INDEXES);
+    this.table = recordTable(database, schema);
     this.sql = statements(this.table.name);
   }
 
@@ -118,6 +118,10 @@ export class PostgresRecords implements EngineRecords {
     const written = new Set(rows.map(([version]) => Number(version)));
     return writes.map((_, at) => (written.has(base + at + 1) ? base + at + 1 : 'conflict'));
   }
+}
+
+export function recordTable(database: Database, schema: Schema): Table {
+  return new Table(database, schema, NAME, COLUMNS, '', INDEXES);
 }
 
 function statements(table: string) {

@@ -8,7 +8,7 @@
  */
 import type { ScheduleState } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
-import { byPrimaryKey, DURABILITY } from '../client/table.js';
+import { byPrimaryKey, DURABILITY, NO_DURABILITY } from '../client/table.js';
 import { clock, list } from '../store/entry-table.js';
 
 export const NAME = 'nest_cluster_schedules';
@@ -22,8 +22,6 @@ export const INDEXES = {
 /** An insert waits for an open transaction that has written the same id, and cannot skip it. Other statements wait behind ours. */
 const IMPATIENCE = `set_config('lock_timeout', '5ms', true)`;
 const FOUND = `encode(id, 'base64') as id, revision::text as revision, encode(bytes, 'base64') as bytes`;
-/** For statements whose locks or changes are only hints. */
-const NO_DURABILITY = `set_config('synchronous_commit', 'off', true) as durability`;
 const SLASH = `'\\x2f'::bytea`;
 /** The character after the slash. */
 const ZERO = `'\\x30'::bytea`;

@@ -25,6 +25,7 @@ import type { Backend, OpenBackend } from '../node/backend.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { MirrorStore } from '../store/engine/mirror-store.js';
+import { RequestCounts } from '../store/records/request-counts.js';
 import { SessionRecords } from '../store/records/session-records.js';
 import { StoreReporter } from '../store/store-reporter.js';
 import { TextLogger } from '../text-logger.js';
@@ -56,6 +57,7 @@ export class EngineBackend implements Backend {
     @Inject(EngineStanding) private readonly standing: EngineStanding,
     @Inject(StoreReporter) private readonly reporter: StoreReporter,
     @Inject(SessionRecords) private readonly sessionRecords: SessionRecords,
+    @Inject(RequestCounts) private readonly requestCounts: RequestCounts,
     @Inject(ClockWatch) private readonly clocks: ClockWatch,
     @Inject(StoreClock) private readonly storeClock: StoreClock,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
@@ -84,6 +86,7 @@ export class EngineBackend implements Backend {
     this.opened = { connection, plane, store };
     if (connection.records)
       this.sessionRecords.open(engine.name, connection.records, store.watchRefusals('keep web sessions'));
+    if (connection.counts) this.requestCounts.open(engine.name, connection.counts);
     this.table.hasEarlierWrites = () => {
       const head = connection.storeHeadAtLock?.();
       return head !== undefined && store.hasReached(head);

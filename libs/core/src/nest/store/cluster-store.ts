@@ -42,6 +42,7 @@ import type {
   StoreWriteOptions,
 } from './store-options.js';
 import { ReadableStore } from './readable-store.js';
+import { RequestCounts } from './records/request-counts.js';
 import { SessionRecords } from './records/session-records.js';
 import { MergedDurations } from './merged-durations.js';
 import { isOwnEntry, isRequestCount } from './own-entries.js';
@@ -84,6 +85,8 @@ export class ClusterStore extends ReadableStore {
   @Inject(StoreBackup) private readonly backup!: StoreBackup;
   /** @internal */
   @Inject(SessionRecords) readonly sessionRecords!: SessionRecords;
+  /** @internal */
+  @Inject(RequestCounts) readonly requestCounts!: RequestCounts;
 
   /**
    * Stores a copy of the value. Default `ack`: `quorum`. Rejects with `CLUSTER_QUORUM_UNAVAILABLE` if too few
@@ -286,6 +289,7 @@ export class ClusterStore extends ReadableStore {
         this.writes.current.clear(this.access.running(), checked(options.ack ?? 'quorum')),
       );
       await this.sessionRecords.clear();
+      await this.requestCounts.clear();
     });
   }
 

@@ -11,6 +11,7 @@ import { DeleteClaims } from './delete-claims.js';
 import { MirrorPeers } from './engine/mirror-peers.js';
 import { KeySpace } from './key-space.js';
 import { KeyWrites } from './key-writes.js';
+import { RequestCounts } from './records/request-counts.js';
 import { SessionBackup } from './records/session-backup.js';
 import { SessionRecords } from './records/session-records.js';
 import { Takeovers } from './takeovers.js';
@@ -35,6 +36,7 @@ export const STORE: Feature = {
     ChangeReporter,
     StoreReporter,
     SessionRecords,
+    RequestCounts,
     SessionBackup,
     EntryBackup,
     ImportMarks,

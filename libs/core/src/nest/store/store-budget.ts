@@ -116,6 +116,11 @@ export class StoreBudget {
     return yields ? Math.min(limit, this.bytesAt(SHARES.throttler, true)) : limit;
   }
 
+  /** The bytes that the store leaves to this kind, if only the engine holds it. */
+  roomOf(kind: DataKind): number {
+    return Math.max(0, this.limitOf(kind) - this.lastingBytes);
+  }
+
   /**
    * Encodes the value. Throws `CLUSTER_STORE_FULL` if it would make the store grow beyond the share of its kind. Caches do not count
    * against other kinds, and nor do `cachedBytes` that other nodes will evict.

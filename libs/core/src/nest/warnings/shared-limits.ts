@@ -1,7 +1,7 @@
 /**
- * What the nodes know of each other's limits: the memory budget of each store, which limits refuse work, and whether it reads the records
- * of sessions. Each node announces them in one ephemeral entry. Its size is fixed, so it can still change when the ephemeral entries are
- * full.
+ * What the nodes know of each other's limits: the memory budget of each store, which limits refuse work, and whether it uses the sessions
+ * and the counts that only the engine holds. Each node announces them in one ephemeral entry. Its size is fixed, so it can still change
+ * when the ephemeral entries are full.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { isObserver, type Incarnation } from '@nest-cluster/protocol';
@@ -49,6 +49,8 @@ export class SharedLimits {
   private readonly reached = new Map<Limit, () => boolean>();
   private readonly withoutRecords = new Set<Incarnation>();
   private readsRecords = false;
+  private readonly withoutCounts = new Set<Incarnation>();
+  private countsInEngine = false;
   private readonly space: EphemeralSpace;
 
   constructor(
@@ -63,6 +65,7 @@ export class SharedLimits {
       deleted: ({ node }) => {
         this.nodes.delete(node.incarnation);
         this.withoutRecords.delete(node.incarnation);
+        this.withoutCounts.delete(node.incarnation);
         this.compare();
       },
       full: () => this.refused('ephemeral'),
@@ -83,6 +86,17 @@ export class SharedLimits {
   announceRecords(readsRecords: boolean): void {
     if (readsRecords === this.readsRecords) return;
     this.readsRecords = readsRecords;
+    this.announce();
+  }
+
+  /** False while another live node would count the requests of a client in the store. */
+  get allCountInEngine(): boolean {
+    return this.withoutCounts.size === 0;
+  }
+
+  announceCounts(countsInEngine: boolean): void {
+    if (countsInEngine === this.countsInEngine) return;
+    this.countsInEngine = countsInEngine;
     this.announce();
   }
 
@@ -119,14 +133,17 @@ export class SharedLimits {
       this.own.bytesMax,
       LIMITS.map((limit) => Number(this.reached.has(limit))).join(''),
       Number(this.readsRecords),
+      Number(this.countsInEngine),
     ]);
   }
 
   private learn({ node, value, isOwn }: SeenEntry): void {
     const content = value.peek();
-    const [bytesMax, flags, readsRecords]: readonly unknown[] = Array.isArray(content) ? content : [];
+    const [bytesMax, flags, readsRecords, countsInEngine]: readonly unknown[] = Array.isArray(content) ? content : [];
     if (readsRecords === 1 || isOwn) this.withoutRecords.delete(node.incarnation);
     else this.withoutRecords.add(node.incarnation);
+    if (countsInEngine === 1 || isOwn) this.withoutCounts.delete(node.incarnation);
+    else this.withoutCounts.add(node.incarnation);
     // A small tool must not stop the writes of the cluster (N8).
     if (typeof bytesMax !== 'number' || typeof flags !== 'string' || isObserver(node)) return;
     this.nodes.set(node.incarnation, { node: node.name, bytesMax, flags });

@@ -1,0 +1,135 @@
+/**
+ * This node's access to the counts of the throttler that only the engine holds (Z11). It uses them while all live nodes do, and keeps
+ * them within the throttler's share of the budget (S12).
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import { invariant } from '@nest-cluster/protocol';
+import { RequestTimeouts } from '../../../planes/request-timeouts.js';
+import type { CountStep, EngineCounts } from '../../../ports/engine-counts.js';
+import { inBackground, type Cancel, type Runtime } from '../../../ports/runtime.js';
+import type { ClusterBus } from '../../bus/cluster-bus.js';
+import { LocalNode } from '../../node/local-node.js';
+import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { OWN_BUS, RESOLVED_OPTIONS, STORE_RUNTIME } from '../../tokens.js';
+import { StoreBudget } from '../store-budget.js';
+
+const CLEARED_TOPIC = 'nest-cluster:counts-cleared';
+/** Interval of sweeps and measurements while there are counts, in milliseconds. The shorter one applies while they lack room. */
+const REVIEW_MS = { calm: 60_000, tight: 2_000 };
+/** Parts of the room: known clients are still counted, and all nodes together may add so much between two measurements. */
+const SHARES = { growth: 1.25, unmeasured: 1 / 32 };
+
+@Injectable()
+export class RequestCounts {
+  /** Grows with each `clear()` of any node. */
+  clears = 0;
+  private opened: { readonly engine: EngineCounts; readonly timeouts: RequestTimeouts } | undefined;
+  private isForbidden = false;
+  private isListening = false;
+  /** The last measurement, and what all nodes may have added since. A flood reaches all of them alike. */
+  private measuredBytes = 0;
+  private addedBytes = 0;
+  private roomBytes = Infinity;
+  private isReviewing = false;
+  private cancelReview: Cancel | undefined;
+
+  constructor(
+    @Inject(StoreBudget) private readonly budget: StoreBudget,
+    @Inject(OWN_BUS) private readonly bus: ClusterBus,
+    @Inject(LocalNode) node: LocalNode,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(STORE_RUNTIME) private readonly runtime: Runtime,
+  ) {
+    node.register('request counts', { closed: () => this.close() });
+  }
+
+  /** False while some node would not see these counts. */
+  get isUsable(): boolean {
+    return this.mayWrite && this.budget.limits.allCountInEngine;
+  }
+
+  private get mayWrite(): boolean {
+    return this.opened !== undefined && !this.isForbidden && this.options.role !== 'observer';
+  }
+
+  open(system: string, engine: EngineCounts): void {
+    const { store } = this.options;
+    this.opened = {
+      engine,
+      timeouts: new RequestTimeouts(store.writeTimeoutMs, system, inBackground(this.runtime)),
+    };
+    this.budget.limits.announceCounts(true);
+  }
+
+  /** `isKnown`: the client already has a count. */
+  hasRoom(isKnown: boolean): boolean {
+    return this.measuredBytes + this.addedBytes <= this.roomBytes * (isKnown ? SHARES.growth : 1);
+  }
+
+  /** Resolves with undefined if a permission is missing, and `isUsable` is false from then on. */
+  add(steps: readonly CountStep[]): Promise<readonly string[] | undefined> {
+    if (!this.isListening) this.bus.handle(CLEARED_TOPIC, () => void this.clears++);
+    this.isListening = true;
+    return this.ask((engine, signal) => engine.add(steps, signal));
+  }
+
+  /** The counts take so many more bytes since the last call. */
+  noteGrowth(bytes: number): void {
+    this.addedBytes += bytes * this.budget.limits.nodeCount;
+    this.roomBytes = this.budget.roomOf('throttler');
+    if (this.cancelReview === undefined || this.addedBytes > SHARES.unmeasured * this.roomBytes)
+      void this.review();
+  }
+
+  async clear(): Promise<void> {
+    if (!this.mayWrite) return;
+    while (await this.ask((engine, signal) => engine.clear(signal)));
+    this.clears++;
+    this.measuredBytes = this.addedBytes = 0;
+    if (this.bus.handlersOf(CLEARED_TOPIC).length > 0) this.bus.publish(CLEARED_TOPIC, null);
+  }
+
+  private async ask<Answer>(
+    request: (engine: EngineCounts, signal: AbortSignal) => Promise<Answer>,
+  ): Promise<Answer | undefined> {
+    invariant(this.opened !== undefined, 'counts are used only after isUsable');
+    const { engine, timeouts } = this.opened;
+    try {
+      return await timeouts.within((signal) => request(engine, signal));
+    } catch (error) {
+      if (!engine.isForbidden(error)) throw error;
+      this.isForbidden = true;
+      this.budget.limits.announceCounts(false);
+      return undefined;
+    }
+  }
+
+  /** The reviews end with the last count, so an idle node sends nothing. */
+  private async review(): Promise<void> {
+    if (this.isReviewing) return;
+    this.isReviewing = true;
+    this.cancelReview?.();
+    this.cancelReview = undefined;
+    try {
+      while (await this.ask((engine, signal) => engine.sweep(signal, this.runtime.wall())));
+      const { addedBytes } = this;
+      this.measuredBytes = (await this.ask((engine, signal) => engine.measure(signal))) ?? 0;
+      this.addedBytes = Math.max(0, this.addedBytes - addedBytes);
+      this.roomBytes = this.budget.roomOf('throttler');
+    } catch {
+      // The next review repeats it, and the counts report the same failure.
+    }
+    this.isReviewing = false;
+    if (this.mayWrite && this.measuredBytes + this.addedBytes > 0)
+      this.cancelReview = this.runtime.background(
+        REVIEW_MS[this.hasRoom(false) ? 'calm' : 'tight'],
+        () => void this.review(),
+      );
+  }
+
+  private close(): void {
+    this.cancelReview?.();
+    this.opened?.timeouts.close(new Error('the application has stopped'));
+    this.opened = undefined;
+  }
+}

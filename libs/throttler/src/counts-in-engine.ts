@@ -1,0 +1,152 @@
+/** Counts that only the engine holds (Z11). One request to it is under way at a time, and has a step for each client that waits. */
+import { ClusterError } from '@nest-cluster/core';
+import { inBackground, Watchdog, type RequestCounts, type Runtime } from '@nest-cluster/core/internal';
+import { decide, type Answer, type Count, type Limits } from './count.js';
+import { LateCountError, WAIT_MS } from './exact-counts.js';
+import { LastAnswers } from './last-answers.js';
+import { answersIn, countOf, stepOf } from './stored-count.js';
+
+/** The most clients in one request to the engine, and the most requests that wait for the next ones. */
+const STEPS_MAX = 512;
+const WAITING_MAX = 65_536;
+const SILENT = `the engine has not answered within ${WAIT_MS} ms`;
+
+interface Request {
+  readonly id: string;
+  readonly limits: Limits;
+  readonly others: readonly Count[];
+  readonly resolve: (answer: Answer | undefined) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The requests of one client with the same limits. */
+type Group = [Request, ...Request[]];
+
+export class CountsInEngine {
+  private answers = new LastAnswers();
+  private clears = 0;
+  private waiting: Request[] = [];
+  private isSending = false;
+  private sent: { readonly groups: readonly Group[]; readonly counted: Promise<unknown> } | undefined;
+  /** The engine has not answered in time. Until it does, one batch at a time waits for it, and the other requests fail at once. */
+  private isSilent = false;
+  private readonly watchdog: Watchdog;
+
+  constructor(
+    private readonly engine: RequestCounts,
+    private readonly runtime: Runtime,
+  ) {
+    this.watchdog = new Watchdog(WAIT_MS, () => this.giveUp(), inBackground(runtime));
+  }
+
+  /** False if the store must count this request. An engine gets only limits that are numbers, and under which a request lasts. */
+  takes({ ttl, limit, blockDuration }: Limits): boolean {
+    return this.engine.isUsable && ttl > 0 && limit >= 0 && blockDuration >= 0;
+  }
+
+  /** The client's count in the engine, as far as this node knows it. */
+  readLast(id: string): Count[] {
+    const last = this.current.get(id, this.runtime.wall());
+    return last === undefined ? [] : [countOf(last.text)];
+  }
+
+  /** `others` are the client's counts in other places. Resolves with undefined if the store must count this request after all. */
+  count(id: string, limits: Limits, others: readonly Count[]): Promise<Answer | undefined> {
+    const now = this.runtime.wall();
+    const last = this.current.get(id, now);
+    // The last answer may be outdated, but a block that it shows is real. So floods cost no requests.
+    if (last?.isSpent || others.length > 0) {
+      const known = decide(last && countOf(last.text), others, limits, now);
+      if (known.next === undefined) return Promise.resolve(known.answer);
+    }
+    if (this.isSilent && this.sent) throw new ClusterError('CLUSTER_CALL_TIMEOUT', SILENT);
+    if (this.waiting.length >= WAITING_MAX)
+      throw new ClusterError('CLUSTER_BUSY', `${WAITING_MAX} requests wait for the engine already`);
+    if (!this.engine.hasRoom(last !== undefined))
+      throw new ClusterError(
+        'CLUSTER_STORE_FULL',
+        'the counts in the engine have no room for further clients; raise store.bytesMax (CLUSTER_STORE_BYTES_MAX), or give Redis more memory',
+      );
+    return new Promise((resolve, reject) => {
+      this.waiting.push({ id, limits, others, resolve, reject });
+      if (!this.isSending) this.sendSoon();
+    });
+  }
+
+  private get current(): LastAnswers {
+    if (this.clears !== this.engine.clears) this.answers = new LastAnswers();
+    this.clears = this.engine.clears;
+    return this.answers;
+  }
+
+  /** All requests that have arrived when the event loop has read its sockets share the batch. */
+  private sendSoon(): void {
+    this.isSending = this.waiting.length > 0;
+    if (this.isSending) this.runtime.soon(() => void this.sendBatch());
+  }
+
+  private async sendBatch(): Promise<void> {
+    const groups = this.takeGroups();
+    const counted = this.addGroups(groups);
+    this.sent = { groups, counted };
+    this.watchdog.begin();
+    try {
+      await counted;
+      this.isSilent = false;
+    } catch (error) {
+      for (const { reject } of groups.flat()) reject(error);
+    }
+    this.watchdog.end();
+    this.sent = undefined;
+    this.sendSoon();
+  }
+
+  private takeGroups(): Group[] {
+    const groups = new Map<string, Group>();
+    this.waiting = this.waiting.filter((request) => {
+      const group = groups.get(request.id);
+      if (group ? !areSame(group[0].limits, request.limits) : groups.size >= STEPS_MAX) return true;
+      if (group) group.push(request);
+      else groups.set(request.id, [request]);
+      return false;
+    });
+    return [...groups.values()];
+  }
+
+  private async addGroups(groups: readonly Group[]): Promise<void> {
+    const now = Math.floor(this.runtime.wall());
+    // A clear meanwhile replaces them, so the answer does not outlast it.
+    const answers = this.current;
+    const steps = groups.map(({ 0: { id, others, limits }, length }) =>
+      stepOf(id, length, others, limits, now),
+    );
+    const texts = await this.engine.add(steps);
+    if (texts === undefined) return groups.flat().forEach(({ resolve }) => resolve(undefined));
+    let growth = 0;
+    for (const [at, step] of steps.entries()) {
+      const [group, text] = [groups[at] as Group, texts[at]];
+      if (text === undefined) throw new Error('the engine sent no count');
+      let isSpent = false;
+      for (const [place, answer] of answersIn(text, step, group[0].limits).entries()) {
+        isSpent = answer.isBlocked || answer.totalHits >= step.limit;
+        group[place]?.resolve(answer);
+      }
+      growth += answers.set(step.key, { text, isSpent, until: Math.max(step.windowEnd, step.blockEnd) }, now);
+    }
+    this.engine.noteGrowth(growth);
+  }
+
+  private giveUp(): void {
+    const { sent } = this;
+    if (sent === undefined) return;
+    this.isSilent = true;
+    const late = new LateCountError(sent.counted, SILENT);
+    const unsent = new ClusterError('CLUSTER_CALL_TIMEOUT', SILENT);
+    for (const { reject } of sent.groups.flat()) reject(late);
+    for (const { reject } of this.waiting.splice(0)) reject(unsent);
+  }
+}
+
+function areSame(one: Limits, other: Limits): boolean {
+  return one.ttl === other.ttl && one.limit === other.limit && one.blockDuration === other.blockDuration;
+}
