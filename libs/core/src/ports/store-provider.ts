@@ -146,6 +146,8 @@ export interface ConditionalStore {
   ): Promise<(() => void) | undefined>;
   /** @internal This node's copy at the start of its turn, if that is likely to be current. Other nodes then do not wait for a read. */
   readCopy?(key: string): CurrentEntry<unknown> | undefined;
+  /** Each entry in the copy of this node has its revision, so an update can begin without a read. */
+  readonly copyHasRevisions?: boolean;
 }
 
 /** A stored value. Decoded on access. */

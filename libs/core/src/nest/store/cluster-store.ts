@@ -389,7 +389,9 @@ export class ClusterStore extends ReadableStore {
   }
 
   private guessEntry(key: string): CurrentEntry<unknown> | undefined {
-    if (!(isOwnEntry(key) || isRequestCount(key)) || !this.ready) return undefined;
+    if (!this.ready) return undefined;
+    // In a mesh, only these entries are certain to have a revision in the copy.
+    if (!(this.conditions.copyHasRevisions || isOwnEntry(key) || isRequestCount(key))) return undefined;
     const write = this.keySpace.lastWrite(key);
     if (write === undefined) return { value: undefined, revision: 'absent' };
     const value = this.keySpace.read(key);

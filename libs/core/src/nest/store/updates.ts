@@ -61,7 +61,7 @@ export class Updates {
     private readonly store: () => Pick<ConditionalStore, 'current' | 'write' | 'takeTurn' | 'readCopy'>,
     private readonly budget: Pick<StoreBudget, 'admit' | 'limits'>,
     private readonly clocks: Pick<Runtime, 'wall' | 'mono' | 'soon'>,
-    /** This node's copy of an entry whose functions can bear an outdated value. It saves the read of the first attempt. */
+    /** This node's copy of an entry, which may be outdated. It saves the read of the first attempt. */
     private readonly guess?: (key: string) => CurrentEntry<unknown> | undefined,
   ) {}
 
@@ -132,7 +132,8 @@ export class Updates {
         let applied = guessed && (await this.apply(key, batch, guessed));
         // Only the condition of a write proves that the copy was current.
         const entry = guessed && applied?.last ? guessed : await store.current(key);
-        if (applied === undefined || entry !== guessed) applied = await this.apply(key, batch, entry);
+        if (applied === undefined || entry.revision !== guessed?.revision)
+          applied = await this.apply(key, batch, entry);
         const { last, ttlMs, changes, settles } = applied;
         if (last === undefined) return settles;
         try {

@@ -245,6 +245,7 @@ export class MirrorStore implements StoreProvider {
 
   /** Every write can have a condition, because the system decides all of them. */
   readonly conditions: ConditionalStore = {
+    copyHasRevisions: true,
     current: async <Value>(key: string) => {
       // Another key, or the marker of a system, could answer for an invalid one.
       checkOwnKey(key);
