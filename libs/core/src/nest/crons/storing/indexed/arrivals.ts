@@ -37,6 +37,10 @@ export class Arrivals {
     };
   }
 
+  isSearching(handler: string): boolean {
+    return this.searches.has(handler);
+  }
+
   /** Returns false if a search is under way, whose next look may take a while. */
   expect(handler: string, revisions: readonly number[], isCommitted: boolean): boolean {
     const former = this.searches.get(handler);

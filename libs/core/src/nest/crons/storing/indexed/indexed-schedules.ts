@@ -443,7 +443,7 @@ export class IndexedSchedules {
     const handler = id.slice(0, id.indexOf('/'));
     if (row?.state === 'running') return wakeUps.wakeAll(handler);
     if (row === null || row.dueAt > this.clock.now() + HORIZON_MS || window.isOnlyRunner(handler)) return;
-    if (window.revisionOf(id) === undefined) wakeUps.wakeNext(handler, row.revision);
+    if (window.revisionOf(id) === undefined) wakeUps.wakeNext(handler, { id, row });
     else wakeUps.noteOwnWork(handler);
   }
 

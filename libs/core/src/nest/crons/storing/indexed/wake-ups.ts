@@ -3,6 +3,7 @@
  * only saves time: without it, a runner finds the schedule at its next regular read.
  */
 import type { Runtime } from '../../../../ports/runtime.js';
+import type { ScheduleRow } from '../../../../ports/schedule-index.js';
 import type { ClusterBus } from '../../../bus/cluster-bus.js';
 import type { Cluster } from '../../../cluster.js';
 import { RESERVED_MS } from './window/reservations.js';
@@ -13,9 +14,13 @@ const TOPIC = 'nest-cluster:schedules';
 /** The body of such a message is the name of the sender, and the ids of at most `RETRIES_MAX` schedules. */
 const RETRIES_TOPIC = 'nest-cluster:retries';
 const RETRIES_MAX = 100;
+/** The body of such a message is a `LoneRow`, which saves its runner a read. The claim still decides. Nodes of 0.9.0 have no such handler. */
+const ROW_TOPIC = 'nest-cluster:schedule';
+/** A larger row would not fit into one notification of PostgreSQL. */
+const ROW_BYTES_MAX = 4_096;
 /**
  * This mark follows the handler in a message that only one runner gets. It may be
- * followed by whether some schedules are committed, and by their revisions. Other roles may listen, so no name or data goes with it.
+ * followed by whether some schedules are committed, and by their revisions.
  */
 const ONLY_YOU = '/';
 /** Time for which the causes of messages are gathered after a message, in milliseconds. */
@@ -31,11 +36,18 @@ export interface WakeUpParts {
   readonly listRunners: (handler: string) => readonly string[];
 }
 
+interface Written {
+  readonly id: string;
+  readonly row: ScheduleRow;
+}
+
+type LoneRow = readonly [id: string, revision: number, dueAt: number, bytes: Uint8Array];
+
 interface Causes {
   /** The number of runners to wake. */
   count: number;
-  /** The revision of the last written schedule. */
-  written?: number | undefined;
+  /** The last written schedule. */
+  written?: Written | undefined;
   /** The latest revisions that open transactions have written. */
   readonly uncommitted: number[];
 }
@@ -61,6 +73,7 @@ export class WakeUps {
       const [from, ...ids] = Array.isArray(body) ? body.map(String) : [];
       if (from !== this.parts.cluster.self.name) for (const id of ids) this.parts.window.adoptRow(id);
     });
+    this.parts.bus.handle(ROW_TOPIC, ({ body }) => void this.takeRow(body as LoneRow));
     this.parts.bus.handle(TOPIC, ({ body }) => {
       if (!Array.isArray(body)) return;
       if (body[1] === ONLY_YOU) this.offer(String(body[0]), body.slice(3).map(Number), body[2] === true);
@@ -73,8 +86,8 @@ export class WakeUps {
     this.last.set(handler, this.parts.cluster.self.name);
   }
 
-  wakeNext(handler: string, revision?: number): void {
-    this.gather(handler, 1).written = revision;
+  wakeNext(handler: string, written?: Written): void {
+    this.gather(handler, 1).written = written;
   }
 
   /** One runner looks out for the commit, and passes on the other runners' parts of a batch. */
@@ -128,9 +141,10 @@ export class WakeUps {
     for (const [handler, { count, written, uncommitted }] of wanted) {
       const runners = listRunners(handler);
       if (uncommitted.length > 0 && runners.length > 0) this.sendToNext(handler, runners, uncommitted, false);
-      const lone = count === 1 && written !== undefined ? [written] : [];
+      const lone = count === 1 ? written : undefined;
       if (count <= runners.length)
-        for (let sent = 0; sent < count; sent++) this.sendToNext(handler, runners, lone, true);
+        for (let sent = 0; sent < count; sent++)
+          this.sendToNext(handler, runners, lone ? [lone.row.revision] : [], true, lone);
       else {
         forAll.push(handler);
         if (!window.isOnlyRunner(handler)) window.offer(handler);
@@ -144,13 +158,30 @@ export class WakeUps {
     runners: readonly string[],
     revisions: readonly number[],
     isCommitted: boolean,
+    lone?: Written,
   ): void {
     const { bus, cluster } = this.parts;
     const last = this.last.get(handler) ?? cluster.self.name;
     const next = runners.find((name) => name > last) ?? runners[0] ?? last;
     this.last.set(handler, next);
     if (next === cluster.self.name) this.offer(handler, revisions, isCommitted);
+    else if (lone && fitsIntoMessage(lone.row) && bus.handlersOf(ROW_TOPIC).includes(next))
+      bus.send(next, ROW_TOPIC, [
+        lone.id,
+        lone.row.revision,
+        lone.row.dueAt,
+        lone.row.bytes,
+      ] satisfies LoneRow);
     else bus.send(next, TOPIC, [handler, ONLY_YOU, isCommitted, ...revisions]);
+  }
+
+  /** A schedule that is still searched for may be earlier, so this one is then read with it. */
+  private async takeRow([id, revision, dueAt, bytes]: LoneRow): Promise<void> {
+    const { window, hasLeft } = this.parts;
+    const handler = id.slice(0, id.indexOf('/'));
+    const isTaken =
+      !this.arrivals.isSearching(handler) && (await window.takeRow({ id, revision, bytes }, dueAt));
+    if (!isTaken && !hasLeft()) this.offer(handler, [revision], true);
   }
 
   /** No node knows which of the others has a free slot. */
@@ -158,4 +189,8 @@ export class WakeUps {
     if (revisions.length > 0 && this.arrivals.expect(handler, revisions, isCommitted)) return;
     if (!this.parts.window.offer(handler)) this.wakeAll(handler);
   }
+}
+
+function fitsIntoMessage({ state, bytes }: ScheduleRow): boolean {
+  return state === 'waiting' && bytes.length <= ROW_BYTES_MAX;
 }

@@ -77,9 +77,14 @@ export class DueLane {
   }
 
   /** Whether this node runs a new schedule of its own without a reservation. It takes only one, so that a batch is shared. */
-  keeps(dueAt: number, { isRunner, isPaused, freeSlots, concurrency }: Demand): boolean {
-    const isIdle = freeSlots === concurrency && this.size === 0 && this.fullSince === undefined;
-    return this.reserves && isRunner && !isPaused && isIdle && dueAt <= this.held.all.now() + NOW_MS;
+  keeps(dueAt: number, demand: Demand): boolean {
+    return demand.freeSlots === demand.concurrency && this.hasSlotFor(dueAt, demand);
+  }
+
+  /** Whether a schedule without a reservation would begin at once, and overtake none that this node knows of. */
+  hasSlotFor(dueAt: number, { isRunner, isPaused, freeSlots }: Demand): boolean {
+    const isFree = freeSlots > 0 && this.size === 0 && this.fullSince === undefined;
+    return this.reserves && isRunner && !isPaused && isFree && dueAt <= this.held.all.now() + NOW_MS;
   }
 
   /** `allowance`: the budget allows so many more rows. */

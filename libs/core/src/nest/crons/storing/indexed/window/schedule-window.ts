@@ -150,6 +150,20 @@ export class ScheduleWindow {
     await this.next?.catch(() => undefined);
   }
 
+  /** Takes a waiting schedule that another node has just written. Resolves with false if only a read can tell whether it belongs here. */
+  takeRow(row: IndexedSchedule, dueAt: number): Promise<boolean> {
+    // The answer to an earlier read would lack the row, and remove it.
+    return this.requests.enqueue(async () => {
+      const handler = this.findHandler(row.id);
+      if (!handler || handler.timer || this.asking.has(handler) || handler.parked?.isInUse) return false;
+      const { held, waiting, demand } = handler;
+      if (held.find(row.id) || !this.mayBegin(held.handler)) return false;
+      if (!waiting.admits(dueAt) && !waiting.hasSlotFor(dueAt, demand())) return false;
+      held.put('waiting', row);
+      return true;
+    });
+  }
+
   /** Forgets a schedule that waits. Returns false if this node holds no such one. */
   dropRow(id: string): boolean {
     const handler = this.findHandler(id);
