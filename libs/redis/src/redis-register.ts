@@ -2,6 +2,7 @@
  * The lease of one election: a key whose value is the record as text. Each call is one Lua script, so it is
  * atomic.
  */
+import { hash } from 'node:crypto';
 import {
   leaseFromText,
   leaseToText,
@@ -10,6 +11,7 @@ import {
   type LeaseRegister,
   type LeaseState,
 } from '@nest-cluster/core';
+import { leaseStateFromText } from '@nest-cluster/core/engine';
 import type { RedisAccess } from './connection.js';
 import { requireWrites } from './permissions.js';
 import { PRIMARY, REPLICAS } from './primary.js';
@@ -51,11 +53,11 @@ return {
   string.match(memory, 'maxmemory:(%d+)') or '',
   string.match(memory, 'maxmemory_policy:([%w-]+)') or ''
 }`;
-/** A refused `PUBLISH` must not look like a refused write. */
+/** The message is `<replicas> <hash of the replaced text> <text>`. A refused `PUBLISH` must not look like a refused write. */
 const WRITE = `${HEAD}
 if era ~= ARGV[1] or text ~= ARGV[2] then return 0 end
 ${storeLease('KEYS[1]', 'ARGV[3]')}
-redis.pcall('PUBLISH', ARGV[4], '')
+redis.pcall('PUBLISH', ARGV[4], replicas .. ' ' .. ARGV[5] .. ' ' .. ARGV[3])
 return { replicas }`;
 
 export class RedisRegister implements LeaseRegister {
@@ -63,6 +65,8 @@ export class RedisRegister implements LeaseRegister {
   readonly tokenPlace = 'key';
   /** Settles when the current read has ended. */
   private reading: Promise<unknown> = Promise.resolve();
+  /** The last text that this node has read or heard of. */
+  private known = '';
 
   constructor(
     private readonly connection: RedisAccess,
@@ -77,12 +81,14 @@ export class RedisRegister implements LeaseRegister {
     this.reading = response.catch(() => undefined);
     const { era, text, facts } = stateOf(await response);
     this.learned(facts);
+    this.known = text;
     return { era, lease: text === '' ? null : leaseFromText(text) };
   }
 
   async write(change: LeaseChange, signal: AbortSignal): Promise<LeaseRecord | 'conflict'> {
     const text = leaseToText(change);
-    const args = [change.era ?? '', change.base?.version ?? '', text, this.key];
+    const replaced = change.base?.version ?? '';
+    const args = [change.era ?? '', replaced, text, this.key, hash('sha1', replaced)];
     const written = await this.connection[change.holder === null ? 'runLast' : 'run'](
       WRITE,
       [this.key],
@@ -95,14 +101,23 @@ export class RedisRegister implements LeaseRegister {
     return leaseFromText(text);
   }
 
-  /**
-   * All databases of a server share their channels, so an event does not contain the record. It causes a read. If
-   * one is under way, its response may be older than the event, so the event is passed on after it.
-   */
-  watch(changed: () => void, signal: AbortSignal): Promise<void> {
-    const heard = (): void => void this.reading.then(() => setImmediate(changed));
+  /** If a read is under way, its response may be older than the event, so the event is passed on after it. */
+  watch(changed: (lease?: LeaseRecord) => void, signal: AbortSignal): Promise<void> {
+    const heard = (message = ''): void =>
+      void this.reading.then(() => setImmediate(() => changed(this.takeMessage(message))));
     // The lease may have been released before the subscription began.
     return this.connection.listen(this.key, heard, signal, heard);
+  }
+
+  /** All databases of a server share their channels. So a record counts only if it replaces the known one, and otherwise causes a read. */
+  private takeMessage(message: string): LeaseRecord | undefined {
+    const [, replicas, replaced, text] = /^(\S) (\w+) (.+)$/s.exec(message) ?? [];
+    if (this.known === '' || text === undefined || replaced !== hash('sha1', this.known)) return undefined;
+    const state = leaseStateFromText(text);
+    if (state instanceof Error) return undefined;
+    this.known = text;
+    this.learned({ hasReplicas: flagOf(replicas), eviction: undefined });
+    return state.lease ?? undefined;
   }
 }
 

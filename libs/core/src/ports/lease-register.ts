@@ -58,6 +58,8 @@ export interface LeaseRegister {
    * called again after a delay.
    */
   watch?(changed: (lease?: LeaseRecord | null) => void, signal: AbortSignal): Promise<void>;
+  /** Optional. The events come in their order, and a read would tell nothing more. A node on an engine then polls only when they stop. */
+  readonly eventsReplaceReads?: boolean;
 }
 
 /** A `read` of the record of an election by name, or a `write` if it has a change. */

@@ -42,15 +42,18 @@ export class ChannelSecret {
   async listen(
     channel: Channel,
     namesOf: (secret: string) => readonly string[],
-    heard: (payload: string) => void,
+    heard: (payload: string, name: string) => void,
     signal: AbortSignal,
   ): Promise<void> {
     await untilAborted(this.renew(), signal);
     const names = namesOf(this.known);
     let awaited = names.length;
-    const take = (payload: string): void => void ((payload !== '' || --awaited === 0) && heard(payload));
+    const takeFrom = (name: string) => (payload: string) =>
+      void ((payload !== '' || --awaited === 0) && heard(payload, name));
     await withAnySignal([signal, this.outdating.signal], (current) =>
-      withOwnSignal(current, (ended) => Promise.race(names.map((name) => channel.listen(name, take, ended)))),
+      withOwnSignal(current, (ended) =>
+        Promise.race(names.map((name) => channel.listen(name, takeFrom(name), ended))),
+      ),
     );
   }
 }

@@ -16,8 +16,8 @@ import { schemaOfApplication } from './url.js';
 
 const OWN = 'nest_cluster';
 const PUBLIC = 'public';
-/** Interval of looks into the other schemas, in milliseconds. */
-const REVIEW_MS = 10_000;
+/** Interval of looks into the other schemas, in milliseconds. It doubles while they find nothing, because a split begins with a start. */
+const REVIEW_MS = { min: 10_000, max: 60_000 };
 
 /** The tables whose rows show where a cluster is, with a condition for those that count. */
 const SIGNS: ReadonlyMap<string, string> = new Map([
@@ -76,6 +76,7 @@ export class Schema {
   private hasSeenNeighbours = false;
   private choice: Promise<ChosenSchema> | undefined;
   private reviewedAt = Infinity;
+  private reviewMs = REVIEW_MS.min;
   private split: string | undefined;
 
   constructor(
@@ -107,7 +108,7 @@ export class Schema {
 
   /** Looks into the other schemas again after a while. Never rejects. */
   async review(): Promise<void> {
-    if (monotonicMs() - this.reviewedAt < REVIEW_MS) return;
+    if (monotonicMs() - this.reviewedAt < this.reviewMs) return;
     this.reviewedAt = monotonicMs();
     try {
       const { name } = await this.choose();
@@ -116,6 +117,7 @@ export class Schema {
       const others = [this.own, ...this.fallbacks].filter((other) => other !== name);
       const other = (await this.survey(others)).find(({ hasCluster }) => hasCluster);
       const split = other && `this node uses the schema ${name}, but ${this.describeSplit(name, other.name)}`;
+      this.reviewMs = split ? REVIEW_MS.min : Math.min(2 * this.reviewMs, REVIEW_MS.max);
       if (split !== this.split) this.reportSplit((this.split = split));
     } catch {
       // Repeated later. Other statements report an outage.

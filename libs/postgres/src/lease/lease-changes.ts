@@ -4,12 +4,15 @@ import type { Channel } from '../client/channel.js';
 import type { ChannelSecret } from '../client/channel-secret.js';
 import { isConnectionError } from '../client/errors.js';
 
-/** The secret follows. The payload identifies the lease. */
+/**
+ * The secret follows. The payload identifies the lease. A write first sends it with a tab and the record, so that no node has to read
+ * that, and then alone, because nodes of 0.9.0 know only that form.
+ */
 export const LEASE_CHANNEL = 'nest_cluster_leases_';
 /** A leader of 0.8.0 announces its release here. */
 export const PUBLIC_CHANNEL = 'nest_cluster';
 
-type Changed = () => void;
+type Changed = (record: string | undefined) => void;
 
 export class LeaseChanges {
   private readonly watchers = new Set<{ readonly payload: string; readonly changed: Changed }>();
@@ -43,10 +46,16 @@ export class LeaseChanges {
 
   private listen(): void {
     this.closing = new AbortController();
-    const heard = (payload: string): void => {
+    let announced: string | undefined;
+    const heard = (text: string, name: string): void => {
+      // Any role can notify in the public channel.
+      const [payload, record] = name === PUBLIC_CHANNEL ? [text] : text.split('\t');
+      const isRepeated = record === undefined && payload === announced;
+      announced = record === undefined ? undefined : payload;
+      if (isRepeated) return;
       // Empty when it begins to listen: any lease may have been released before that.
       for (const watcher of this.watchers)
-        if (payload === '' || watcher.payload === payload) watcher.changed();
+        if (payload === '' || watcher.payload === payload) watcher.changed(record);
     };
     const namesOf = (secret: string): readonly string[] => [LEASE_CHANNEL + secret, PUBLIC_CHANNEL];
     this.listening = this.secret.listen(this.channel, namesOf, heard, this.closing.signal);

@@ -1,5 +1,6 @@
 /** The lease of an election as a row with compare-and-swap (L1). The text of the record is its version. */
-import { leaseFromText, leaseToText, type LeaseRegister } from '@nest-cluster/core';
+import { leaseFromText, leaseToText, type LeaseRecord, type LeaseRegister } from '@nest-cluster/core';
+import { leaseStateFromText } from '@nest-cluster/core/engine';
 import { ChannelSecret } from '../client/channel-secret.js';
 import { eraOf } from '../client/era.js';
 import type { ServerFacts } from '../client/server-facts.js';
@@ -7,6 +8,8 @@ import { DURABILITY, type Table } from '../client/table.js';
 import { LEASE_CHANNEL, type LeaseChanges } from './lease-changes.js';
 
 const SUBSTITUTE_LENGTH = 1_024;
+/** A notification has less than 8,000 bytes. */
+const NOTICE_BYTES_MAX = 7_900;
 
 export const LEASE_TABLE = 'nest_cluster_leases';
 export const LEASE_COLUMNS =
@@ -50,8 +53,17 @@ export function leaseRegister(
       void facts.refresh();
       return String(count) === '1' ? leaseFromText(record) : 'conflict';
     },
-    ...(changes && { watch: (changed, signal) => changes.watch(payload, () => changed(), signal) }),
+    ...(changes && {
+      eventsReplaceReads: true,
+      watch: (changed, signal) => changes.watch(payload, (record) => changed(readableOf(record)), signal),
+    }),
   };
+}
+
+/** A read reports the cause if this node does not know the format. */
+function readableOf(record: string | undefined): LeaseRecord | undefined {
+  const state = leaseStateFromText(record);
+  return state instanceof Error ? undefined : (state.lease ?? undefined);
 }
 
 /** A text of PostgreSQL cannot contain NUL. The substitute is longer than any name may be, so no other election has it. */
@@ -75,8 +87,10 @@ export function secretIn(table: string): string {
 function statements(table: string) {
   const era = eraOf(table);
   const secret = secretIn(table);
+  const notify = (payload: string): string => `pg_notify('${LEASE_CHANNEL}' || secret, ${payload})::text`;
   const durably = `select count(*)::text as written, ${DURABILITY},
-      (select pg_notify('${LEASE_CHANNEL}' || secret, $5::text)::text
+      (select concat(case when octet_length($5::text || $3::text) < ${NOTICE_BYTES_MAX} then ${notify(`$5::text || chr(9) || $3::text`)} end,
+          ${notify('$5::text')})
         from written, ${secret} as stored (secret)) as notified
     from written`;
   return {

@@ -206,7 +206,10 @@ export class LeaseMachine {
     } else if (lease === null) this.mustRead ||= observed.lease !== null;
     else if (observed.lease !== undefined && observed.isUncertain(lease)) this.mustRead = true;
     else if (term) this.mustRead ||= !observed.isOurs(lease, term.token) && !observed.isOld(lease);
-    else if (observed.lease !== undefined && !observed.isOld(lease)) observed.see(lease, now);
+    else if (observed.lease !== undefined && !observed.isOld(lease)) {
+      observed.see(lease, now);
+      if (this.timing.eventsReplaceReads) this.readAt = nextPollAt(this.timing, now.mono);
+    }
   }
 
   private act(now: Instant): void {

@@ -14,6 +14,8 @@ export interface LeaseTiming {
   readonly renewMs: number;
   /** Interval at which other nodes read the lease in addition to the watch, in milliseconds. */
   readonly pollMs: number;
+  /** An event with a record puts off the next poll, as a read does. */
+  readonly eventsReplaceReads?: boolean | undefined;
   /** Maximum duration of a request, in milliseconds. */
   readonly requestTimeoutMs: number;
   /** Minimum delay after a failed request, in milliseconds. */

@@ -61,7 +61,13 @@ export class LeaseDriver {
     const timing = leaseTiming(leaseMs);
     // Without a watch, the others notice a renewal or a release at their next read.
     const polled = { pollMs: timing.renewMs, holdOffMs: timing.holdOffMs + timing.renewMs };
-    this.timing = { ...timing, ...(register.watch === undefined && polled), keepsBeat: register.isBatched };
+    this.timing = {
+      ...timing,
+      ...(register.watch === undefined && polled),
+      keepsBeat: register.isBatched,
+      // In a mesh, only the polls show that the connection for a takeover works.
+      eventsReplaceReads: register.eventsReplaceReads && register.excludesMesh,
+    };
     this.machine = new LeaseMachine(
       listener.listed ? { ...self, keepsList: true } : self,
       this.timing,

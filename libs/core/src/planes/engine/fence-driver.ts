@@ -105,6 +105,7 @@ function fenceRegister(register: LeaseRegister, excludesMesh: boolean, admission
     subject: register.subject,
     tokenPlace: register.tokenPlace,
     excludesMesh,
+    eventsReplaceReads: register.eventsReplaceReads,
     read: async (signal) => {
       const state = await register.read(signal);
       if (!isOfMesh(state.lease)) return withWills(state, admission);
