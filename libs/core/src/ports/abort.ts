@@ -54,19 +54,21 @@ export async function withOwnSignal<Result>(
 }
 
 /** Settles like the work, or rejects when the signal aborts. The work itself continues. */
-export async function orAborted<Result>(work: PromiseLike<Result>, signal: AbortSignal): Promise<Result> {
-  let abort = (): void => undefined;
-  const aborted = new Promise<never>((_, reject) => {
-    abort = () =>
+export function orAborted<Result>(work: PromiseLike<Result>, signal: AbortSignal): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void =>
       reject(signal.reason instanceof Error ? signal.reason : new Error('the request was aborted'));
+    const settleBy =
+      <Outcome>(settle: (outcome: Outcome) => void) =>
+      (outcome: Outcome): void => {
+        signal.removeEventListener('abort', abort);
+        settle(outcome);
+      };
+    work.then(settleBy(resolve), settleBy(reject));
+    // Work that has already settled comes first.
+    if (signal.aborted) queueMicrotask(abort);
+    else signal.addEventListener('abort', abort);
   });
-  signal.addEventListener('abort', abort, { once: true });
-  if (signal.aborted) abort();
-  try {
-    return await Promise.race([work, aborted]);
-  } finally {
-    signal.removeEventListener('abort', abort);
-  }
 }
 
 /**

@@ -1,6 +1,6 @@
 /** One connection, until its first failure. */
 import { hash, randomBytes } from 'node:crypto';
-import { afterWaiting, BACKGROUND_RUNTIME, outsideTrace, withoutNewTrace } from '@nest-cluster/core/engine';
+import { BACKGROUND_RUNTIME, outsideTrace, Watchdog, withoutNewTrace } from '@nest-cluster/core/engine';
 import type { Connection, OpenConnection } from './connection.js';
 import { explained, ignoreRefusal, isConnectionError, TIMEOUT_MS } from './errors.js';
 import { rowsOf, type Row } from './rows.js';
@@ -34,6 +34,12 @@ export class Session {
   private readonly pending = new Set<(reason: unknown) => void>();
   private readonly ending = new AbortController();
   private readonly connection: Connection;
+  /** A block must not end the connections, because the other nodes would take this one for gone, and repeat its runs (C10). */
+  private readonly watchdog = new Watchdog(
+    TIMEOUT_MS,
+    () => this.end(new Error(`PostgreSQL did not answer within ${TIMEOUT_MS} ms`)),
+    BACKGROUND_RUNTIME,
+  );
 
   constructor(open: OpenConnection, attempt: number) {
     this.connection = open(
@@ -85,9 +91,7 @@ export class Session {
   }
 
   private async answer<Answer>(request: () => PromiseLike<Answer>): Promise<Answer> {
-    // A block must not end the connections, because the other nodes would take this one for gone, and repeat its runs (C10).
-    const expire = (): void => this.end(new Error(`PostgreSQL did not answer within ${TIMEOUT_MS} ms`));
-    const callOff = afterWaiting(TIMEOUT_MS, expire, BACKGROUND_RUNTIME);
+    if (this.pending.size === 0) this.watchdog.begin();
     let fail = (_reason: unknown): void => undefined;
     try {
       this.ended.throwIfAborted();
@@ -101,7 +105,8 @@ export class Session {
       throw explained(this.ended.reason);
     } finally {
       this.pending.delete(fail);
-      callOff();
+      if (this.pending.size > 0) this.watchdog.begin();
+      else this.watchdog.end();
     }
   }
 }

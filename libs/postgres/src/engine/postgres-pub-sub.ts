@@ -2,8 +2,8 @@
  * Messages as notifications. A node behind a pooler can send them, but receives none. It therefore registers as a reader, and
  * while there is one, all nodes also write their packets as entries. So nodes of both kinds hear each other.
  *
- * Each channel has a secret name. Nodes of 0.8.0 know only a public one, which any role can work out. So a node listens to both, and
- * sends to the public one only while a node of 0.8.0 has a session. That session begins before the node is a member.
+ * Each channel has a secret name. A node also listens to a public one, which gets no packets: `mayHaveListener` of all nodes looks for the
+ * advisory lock of that name.
  */
 import { hash, randomUUID } from 'node:crypto';
 import type { ContactRegistry, EnginePacket, PubSub } from '@nest-cluster/core';
@@ -20,7 +20,7 @@ import { isListenedTo, lockKeysOf } from '../client/channel.js';
 import { ChannelSecret } from '../client/channel-secret.js';
 import type { Database } from '../client/database.js';
 import type { Schema } from '../client/schema.js';
-import type { Table } from '../client/table.js';
+import { NO_DURABILITY, type Table } from '../client/table.js';
 import { contactsIn, contactTable } from '../discovery/contact-table.js';
 import { POLL_MS } from '../store/change-listener.js';
 import { EntryStore } from '../store/entry-store.js';
@@ -36,7 +36,7 @@ export function sessionsOf(cluster: string): string {
   return `${cluster} sessions`;
 }
 
-/** The session of a node of 0.8.0 has its entry as its id. Nodes list only the entries, so another id tells later nodes from those. */
+/** While a session has its entry as its id, nodes of 0.9.0 send their packets to the public channels. */
 export function markSession(id: string): string {
   return `${id} private`;
 }
@@ -60,6 +60,7 @@ export class PostgresPubSub implements PubSub {
   private readonly entries: EntryPubSub;
   private readonly readers: ContactRegistry;
   private readonly table: Table;
+  private readonly sql: ReturnType<typeof statements>;
   private readonly id = randomUUID();
   private hasWarned = false;
 
@@ -72,6 +73,7 @@ export class PostgresPubSub implements PubSub {
       new EntryStore(database, schema, cluster, { space: 'packets', deletedMs: READER_MS }),
     );
     this.table = contactTable(database, schema);
+    this.sql = statements(this.table.name);
     this.readersRow = `${cluster} readers`;
     this.readers = contactsIn(this.table, this.readersRow);
     const keepSecret = `insert into ${this.table.name} as stored (cluster, id, entry, expires) values ($1::text, '', $2::text, 'infinity')
@@ -102,23 +104,14 @@ export class PostgresPubSub implements PubSub {
   }
 
   async publish(packets: readonly EnginePacket[], signal: AbortSignal): Promise<void> {
-    const { table, cluster, secret } = this;
-    // Commits that notify run one after another, so this one must not wait for the disk.
-    const sql = `select exists (select from ${table.name} where cluster = $1::text and expires > now())::text as readers,
-        count(pg_notify(split_part(line, ' ', (select case when exists (select from ${table.name} where cluster = $3::text and id = entry)
-          then 1 else 2 end)), split_part(line, chr(9), 2))::text)::text as sent,
-        set_config('synchronous_commit', 'off', true) as durability
-      from unnest(string_to_array($2::text, chr(10))) as line
-      where exists (select from ${table.name} where cluster = $4::text and entry = $5::text)`;
-    const { name: schema } = await orAborted(this.schema.choose(), signal);
-    const lines = packets.map(
-      ({ channel, text }) =>
-        `${this.channelOf(schema, channel)} ${this.channelOf(secret.text, channel)} \t${text}`,
-    );
-    const values = [this.readersRow, lines.join('\n'), sessionsOf(cluster), secret.row, secret.text];
-    const [[hasReaders, sent] = []] = await orAborted(table.query(sql, values, true), signal);
+    const { table, secret, sql } = this;
+    const parts = packets.map(({ channel, text }) => [this.secretChannelOf(channel), text]);
+    const [lone] = parts.length === 1 ? parts : [];
+    const sent = lone ?? [parts.map((part) => part.join('\t')).join('\n')];
+    const values = [this.readersRow, secret.row, secret.text, ...sent];
+    const [[hasReaders] = []] = await orAborted(table.query(lone ? sql.one : sql.many, values, true), signal);
     // The stored secret is another one, for example after a restore, so nothing was sent.
-    if (sent === '0' && packets.length > 0) {
+    if (hasReaders === undefined) {
       await orAborted(secret.renew(), signal);
       return this.publish(packets, signal);
     }
@@ -134,7 +127,6 @@ export class PostgresPubSub implements PubSub {
     return listens === 'true';
   }
 
-  /** Nodes of 0.8.0 hear nothing there. */
   secretChannelOf(name: string): string {
     return this.channelOf(this.secret.text, name);
   }
@@ -163,4 +155,19 @@ export class PostgresPubSub implements PubSub {
       'messages and changes arrive up to 250 ms late, or 1 s after a quiet time, because this node does not listen through a pooler, a proxy or a wrapped client: set listenUrl (CLUSTER_POSTGRES_LISTEN_URL) to the address of the server itself, or of a pooler in session mode',
     );
   }
+}
+
+/**
+ * `$1` is the row of the readers, and `$2` and `$3` are that of the secret and its text. The answer has no row if the secret is another.
+ * Commits that notify run one after another, so these must not wait for the disk.
+ */
+function statements(table: string) {
+  const publish = (notify: string): string =>
+    `select exists (select from ${table} where cluster = $1::text and expires > now())::text as readers, ${notify}::text as sent, ${NO_DURABILITY}
+      from ${table} where cluster = $2::text and id = '' and entry = $3::text`;
+  return {
+    one: publish('pg_notify($4::text, $5::text)'),
+    many: publish(`(select count(pg_notify(split_part(line, chr(9), 1), split_part(line, chr(9), 2))::text)
+      from unnest(string_to_array($4::text, chr(10))) as line)`),
+  };
 }

@@ -120,7 +120,8 @@ export function forward(
     throw error;
   };
   const request = async (args: unknown): Promise<Outcome> => {
-    const refusal = leadership.refusal?.();
+    // An error takes long to create, so only a leadership that may refuse is asked.
+    const refusal = leadership.guarantee === 'best-effort' ? leadership.refusal?.() : undefined;
     if (refusal?.code === 'CLUSTER_NO_GUARANTEE') throw refusal;
     try {
       return (await tracedCall('request', topic, () => bus.requestLeader(leadership, ask, args))) as Outcome;
