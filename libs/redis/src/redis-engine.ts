@@ -42,10 +42,12 @@ async function connectCluster(
     listen: connection.listen.bind(connection),
   };
   const store = keyOf(prefix, cluster, 'store');
+  const members = new RedisStoreEngine(shared, keyOf(prefix, cluster, 'members'), 'members');
+  const entries = new RedisStoreEngine(shared, store, 'store', members);
   const spaces = {
-    store: new RedisStoreEngine(shared, store),
-    members: new RedisStoreEngine(shared, keyOf(prefix, cluster, 'members'), 'members'),
-    locks: new RedisStoreEngine(shared, keyOf(prefix, cluster, 'locks'), 'locks', store),
+    store: entries,
+    members,
+    locks: new RedisStoreEngine(shared, keyOf(prefix, cluster, 'locks'), 'locks', entries),
   };
   const sessions = keyOf(prefix, cluster, 'sessions');
   const packets = `${keyOf(prefix, cluster, 'packets', open.keySpace)}:`;

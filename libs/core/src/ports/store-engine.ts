@@ -52,6 +52,8 @@ export interface StoreEngineWrite {
   readonly era?: string | undefined;
   /** Jobs stop without this write. A system whose memory is full should take it if it can. */
   readonly isEssential?: boolean;
+  /** Only in the space `locks`. The loss of this write only delays the next holder, so the system may answer before it is on the disk. */
+  readonly mayBeLost?: boolean;
 }
 
 /** The memory of a system that has a limit, in bytes. */

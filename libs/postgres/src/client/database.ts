@@ -14,6 +14,8 @@ export interface Database {
   query(sql: string, values?: readonly string[], isPrepared?: boolean): Promise<readonly Row[]>;
   /** Like `query`, ahead of the statements that wait. Undefined if the application's client decides their order. */
   readonly queryFirst?: Database['query'];
+  /** Keeps one connection for all statements of `act`. Undefined if the application's client chooses the connections. */
+  readonly withSession?: SessionPool['withSession'];
   /** Undefined if the client cannot listen to notifications. */
   readonly channel?: Channel | undefined;
   /** Replaces the connections. Undefined, like `close`, if all of them belong to the application. */
@@ -60,6 +62,7 @@ function ownSessions(open: OpenConnection): Database {
   return {
     query: (sql, values, isPrepared) => pool.query(sql, values, isPrepared),
     queryFirst: (sql, values, isPrepared) => pool.queryFirst(sql, values, isPrepared),
+    withSession: (act) => pool.withSession(act),
     channel: pool,
     reconnect: () => pool.reconnect(),
     close: () => pool.close(),

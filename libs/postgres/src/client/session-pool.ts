@@ -69,6 +69,12 @@ export class SessionPool implements Channel {
     }, true);
   }
 
+  withSession<Answer>(
+    act: (session: Pick<Session, 'query' | 'isPooled'>) => Promise<Answer>,
+  ): Promise<Answer> {
+    return this.use(act);
+  }
+
   isPooled(signal: AbortSignal): Promise<boolean | undefined> {
     return untilAborted(
       this.use(async ({ isPooled }) => isPooled),

@@ -17,9 +17,14 @@ const DUPLICATE: readonly unknown[] = ['23505', '42P06', '42P07', '42710'];
 /** Stands for the schema, which is only known once the server has answered. */
 export const SCHEMA = '"{schema}"';
 
-/** A column that makes the commit wait for the disk and for synchronous standbys. It keeps the one setting that waits longer. */
-export const DURABILITY = `set_config('synchronous_commit',
-  case current_setting('synchronous_commit') when 'remote_apply' then 'remote_apply' else 'on' end, true) as durability`;
+/** An expression that makes the commit wait for the disk and for synchronous standbys, or not. It keeps the one setting that waits longer. */
+export function durabilityIf(condition: string): string {
+  return `set_config('synchronous_commit', case when not (${condition}) then 'off'
+    when current_setting('synchronous_commit') = 'remote_apply' then 'remote_apply' else 'on' end, true)`;
+}
+
+/** A column that makes the commit wait for the disk. */
+export const DURABILITY = `${durabilityIf('true')} as durability`;
 /** A column that lets the commit return before it is on the disk. */
 export const NO_DURABILITY = `set_config('synchronous_commit', 'off', true) as durability`;
 
@@ -27,8 +32,8 @@ export const NO_DURABILITY = `set_config('synchronous_commit', 'off', true) as d
  * The end of a query for the row with this primary key, in a table with another index that begins with the cluster. Both cost the same
  * while the table is tiny, and a plan that was kept with the other one would read all rows. Only the primary key has this order.
  */
-export function byPrimaryKey(key: string): string {
-  return `where cluster = $1::text and key >= ${key} and key <= ${key} order by key limit 1`;
+export function byPrimaryKey(key: string, cluster = '$1::text'): string {
+  return `where cluster = ${cluster} and key >= ${key} and key <= ${key} order by key limit 1`;
 }
 
 export class Table {
@@ -56,13 +61,18 @@ export class Table {
   }
 
   /** `isPrepared`: see `Database`. */
-  async query(sql: string, values: readonly string[], isPrepared = false): Promise<readonly Row[]> {
+  async query(
+    sql: string,
+    values: readonly string[],
+    isPrepared = false,
+    session: Pick<Database, 'query'> = this.database,
+  ): Promise<readonly Row[]> {
     const deadline = monotonicMs() + TIMEOUT_MS;
     for (let isFirst = true; ; isFirst = false) {
       const text = this.texts.get(sql) ?? (await this.qualify(sql));
       if (isPrepared && this.existence) this.texts.set(sql, text);
       try {
-        const rows = await this.database.query(text, values, isPrepared);
+        const rows = await session.query(text, values, isPrepared);
         void this.schema.review();
         return rows;
       } catch (error) {

@@ -1,11 +1,5 @@
 /** A whole cluster in PostgreSQL. A node has up to two connections for statements, and one for notifications. */
-import type {
-  ClusterEngine,
-  EngineConnection,
-  EngineSpace,
-  EngineSpaceName,
-  WithDurations,
-} from '@nest-cluster/core';
+import type { ClusterEngine, EngineConnection, WithDurations } from '@nest-cluster/core';
 import { ConcurrencyLimit, orAborted } from '@nest-cluster/core/engine';
 import { openDatabase, type Database } from '../client/database.js';
 import { ignoreRefusal, inTime } from '../client/errors.js';
@@ -50,6 +44,7 @@ async function connectCluster(
   const direct = listenUrl === undefined ? undefined : await openDatabase(listenUrl);
   const shared: Database = {
     query: (sql, values, isPrepared) => database.query(sql, values, isPrepared),
+    ...(database.withSession && { withSession: database.withSession }),
     channel: direct?.channel ? provenChannel(direct.channel, database) : database.channel,
     reconnect: () => [database, direct].forEach((each) => each?.reconnect?.()),
     sendNow: (sql, values) => [database, direct].forEach((each) => each?.sendNow?.(sql, values)),
@@ -60,9 +55,12 @@ async function connectCluster(
   // All traffic whose amount the application decides takes turns, so that it never has more than one of the two connections.
   const bulk = laneOf(shared);
   // The store has one write, one read and one page of changes under way. Jobs and locks wait for them, so each has its own place.
-  const spaceOf = (space: EngineSpaceName): EngineSpace =>
-    new EntryStore(space === 'store' ? bulk : laneOf(shared), schema, cluster, { space, facts });
-  const spaces = { store: spaceOf('store'), members: spaceOf('members'), locks: spaceOf('locks') };
+  const members = new EntryStore(laneOf(shared), schema, cluster, { space: 'members', facts });
+  const spaces = {
+    store: new EntryStore(bulk, schema, cluster, { facts, members }),
+    members,
+    locks: new EntryStore(laneOf(shared), schema, cluster, { space: 'locks', facts }),
+  };
   const pubSub = new PostgresPubSub(laneOf(bulk), schema, cluster);
   const schedules = new ScheduleTable(laneOf(bulk), schema, cluster);
   facts.reportNewEra = () => schedules.transactions.renewIdentity();
@@ -81,6 +79,7 @@ async function connectCluster(
     records: new PostgresRecords(laneOf(bulk), schema, cluster),
     counts: new PostgresCounts(laneOf(bulk), schema, cluster),
     space: (name) => spaces[name],
+    storeHeadAtLock: () => spaces.locks.storeHead,
     intactMs,
     watchSplit: (report) => void (schema.reportSplit = report),
     close: async () => [pubSub, database, direct].forEach((each) => each?.close?.()),

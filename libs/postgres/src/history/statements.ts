@@ -4,7 +4,8 @@
  */
 import type { RunRow } from '@nest-cluster/core';
 import { DURABILITY, SCHEMA } from '../client/table.js';
-import { list, listOf } from '../store/entry-table.js';
+import { listOf } from '../store/entry-table.js';
+import { list } from '../store/write-statements.js';
 
 export const NAME = 'nest_cluster_runs';
 export const COLUMNS = `cluster text collate "C", name text collate "C", id text collate "C", lane text collate "C" not null,

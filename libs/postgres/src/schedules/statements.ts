@@ -9,7 +9,7 @@
 import type { ScheduleState } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
 import { byPrimaryKey, DURABILITY, NO_DURABILITY } from '../client/table.js';
-import { clock, list } from '../store/entry-table.js';
+import { clock, list } from '../store/write-statements.js';
 
 export const NAME = 'nest_cluster_schedules';
 export const COLUMNS = `cluster text, id bytea, revision bigint not null, queue bytea not null, due bigint not null,

@@ -7,7 +7,8 @@ import {
   type ChangeFollower,
 } from '@nest-cluster/core/engine';
 import type { Channel } from '../client/channel.js';
-import { SECRET_CHANNEL, type EntryTable } from './entry-table.js';
+import type { EntryTable } from './entry-table.js';
+import { SECRET_CHANNEL } from './write-statements.js';
 
 /** Interval of reads, in milliseconds: before and after notifications have proved to work, and without them. */
 export const POLL_MS = { connecting: 20, listening: 5_000, missing: 250, missingAndQuiet: 1_000 };

@@ -24,7 +24,9 @@ import { Schema } from '../client/schema.js';
 import { ServerFacts } from '../client/server-facts.js';
 import type { PostgresSettings } from '../settings.js';
 import { ChangeListener } from './change-listener.js';
-import { clock, EntryTable, isFull, type Found, type TableHead, type Written } from './entry-table.js';
+import { EntryTable, isFull, type Found, type TableHead, type Written } from './entry-table.js';
+import { LockCommits } from './lock-commits.js';
+import { clock } from './write-statements.js';
 
 /**
  * Time for which the row of a deleted entry stays, in milliseconds. A node that was disconnected for longer may have
@@ -54,11 +56,17 @@ interface SpaceOptions {
   readonly space?: EngineSpaceName | 'packets';
   readonly deletedMs?: number;
   readonly facts?: ServerFacts;
+  /** Only for the store: the members of its cluster, whose poll its probe replaces too. */
+  readonly members?: EntryStore;
 }
 
 export class EntryStore implements EngineSpace {
   readonly close: (() => void) | undefined;
+  /** Only for the locks: see `EngineConnection.storeHeadAtLock`. */
+  storeHead: StoreEngineHead | undefined;
   private readonly table: EntryTable;
+  private readonly commits: LockCommits | undefined;
+  private readonly members: EntryStore | undefined;
   private readonly facts: ServerFacts;
   private readonly batches: WriteBatches<Written>;
   private readonly reads: CombinedRequests<string, Found>;
@@ -79,13 +87,15 @@ export class EntryStore implements EngineSpace {
     private readonly database: Database,
     schema: Schema,
     cluster: string,
-    { space = 'store', deletedMs = DELETED_MS, facts = new ServerFacts(database) }: SpaceOptions,
+    { space = 'store', deletedMs = DELETED_MS, facts = new ServerFacts(database), members }: SpaceOptions,
   ) {
     this.space = space;
     this.name = space === 'store' ? cluster : `${cluster} ${space}`;
     this.table = new EntryTable(database, schema, this.name);
     const { lane } = database;
     const direct = lane ? new EntryTable(lane.direct, schema, this.name) : this.table;
+    this.commits = space === 'locks' ? new LockCommits(direct, database) : undefined;
+    this.members = members;
     this.batches = new WriteBatches((writes) => this.execute(direct, writes), lane?.run);
     this.reads = new CombinedRequests<string, Found>((keys) => direct.read(keys), READS_MAX, lane?.run);
     this.close = database.close;
@@ -143,6 +153,7 @@ export class EntryStore implements EngineSpace {
   }
 
   async read(key: string): Promise<StoreEngineEntry | undefined> {
+    if (key === '') return this.probe();
     const found = await this.reads.request(key);
     await this.facts.refresh();
     const entry = found.entries.get(key);
@@ -158,7 +169,9 @@ export class EntryStore implements EngineSpace {
   }
 
   async head(): Promise<StoreEngineHead> {
+    const since = monotonicMs();
     let head: TableHead = await this.reads.request('');
+    this.commits?.noteStatement(since);
     // Otherwise the first lock would begin a new era.
     if (this.space === 'locks' && head.secret === '') head = await this.table.write([], undefined);
     this.listener?.follower.reach(head.latest);
@@ -178,6 +191,19 @@ export class EntryStore implements EngineSpace {
     return error instanceof StandbyError || !isConnectionError(error);
   }
 
+  /** No entry has the empty key, by which a node asks whether the server answers. The heads that come with the answer replace a poll. */
+  private async probe(): Promise<undefined> {
+    const [{ identity, latest }, membersLatest] = await this.table.readHeads();
+    this.compareHead(identity, latest);
+    this.members?.compareHead(identity, membersLatest);
+    await this.facts.refresh();
+  }
+
+  private compareHead(identity: string, latest: number): void {
+    this.listener?.follower.compare(identity === this.listed?.identity ? latest : undefined);
+    this.trim();
+  }
+
   /** An operator may delete the rows of locks without a restart, and their holders do not know. */
   private eraOf({ identity, secret }: TableHead): string {
     return this.space === 'locks' ? `${identity} ${secret}` : identity;
@@ -186,12 +212,14 @@ export class EntryStore implements EngineSpace {
   private async execute(table: EntryTable, writes: readonly StoreEngineWrite[]): Promise<readonly Written[]> {
     try {
       const isHeard = this.space === 'store' || this.space === 'members';
-      const written = await table.write(writes, isHeard ? this.writer : undefined);
+      const written = await (this.commits?.write(writes) ??
+        table.write(writes, isHeard ? this.writer : undefined));
       const changes = writes.flatMap(({ key, bytes }) => {
         const revision = written.revisions.get(key);
         return revision === undefined ? [] : [{ key, bytes, revision }];
       });
-      const { identity, previous, latest } = written;
+      const { identity, previous, latest, storeLatest } = written;
+      this.storeHead = storeLatest === undefined ? undefined : { era: identity, revision: storeLatest };
       if (identity === this.listed?.identity) this.listener?.follower.written(changes, previous, latest);
       else this.listener?.follower.wake();
       return writes.map(() => written);

@@ -14,10 +14,9 @@ import type { Database } from '../client/database.js';
 import type { Row } from '../client/rows.js';
 import { eraOf } from '../client/era.js';
 import type { Schema } from '../client/schema.js';
-import { byPrimaryKey, DURABILITY, Table } from '../client/table.js';
+import { byPrimaryKey, DURABILITY, NO_DURABILITY, Table } from '../client/table.js';
+import { clock, latestOf, list, writeStatements } from './write-statements.js';
 
-/** The secret of the head follows. */
-export const SECRET_CHANNEL = 'nest_cluster_changes_';
 /** A notification has less than 8,000 bytes, and the revisions of a full batch take 1,000. */
 const NOTICE_MAX = 6_800;
 
@@ -66,11 +65,15 @@ export interface Written extends TableHead {
   readonly revisions: ReadonlyMap<string, number>;
   /** Revisions of the entries that have a conflict, by their keys. One that does not exist is left out. */
   readonly conflicts: ReadonlyMap<string, number>;
+  /** Only for locks: the latest revision of the store, if that has a head. */
+  readonly storeLatest: number | undefined;
 }
 
 export class EntryTable {
   private readonly table: Table;
   private readonly sql: ReturnType<typeof statements>;
+  /** For a new head. It is drawn again whenever a write may have used it. */
+  private spareSecret: string | undefined;
 
   constructor(
     database: Database,
@@ -115,27 +118,30 @@ export class EntryTable {
   }
 
   /** The keys must differ. `writer` is part of the notifications, and without it there are none. */
-  async write(writes: readonly StoreEngineWrite[], writer: string | undefined): Promise<Written> {
-    const values = [
-      this.cluster,
-      listOfKeys(writes.map(({ key }) => key)),
-      listOf(writes.map(({ bytes }) => bytes && encoded(bytes))),
-      listOf(writes.map(({ expected }) => expected)),
-      String(writes.length),
-      writer ?? '',
-      String(Math.min(Number.MAX_SAFE_INTEGER, ...writes.map(({ known }) => known ?? Infinity))),
-      writer === undefined ? '' : encodeNotice(writes, NOTICE_MAX),
-      randomBytes(16).toString('hex'),
-    ];
-    const rows = await this.table.query(this.sql.write, values, true);
-    const [head, previous] = this.headOf(rows);
-    const revisions = new Map<string, number>();
-    const conflicts = new Map<string, number>();
-    for (const [, , , , key, revision, current] of rows) {
-      if (typeof revision === 'string') revisions.set(textOf(String(key)), Number(revision));
-      else if (typeof current === 'string') conflicts.set(textOf(String(key)), Number(current));
-    }
-    return { ...head, previous, revisions, conflicts };
+  write(writes: readonly StoreEngineWrite[], writer: string | undefined): Promise<Written> {
+    return writer === undefined
+      ? this.send('quiet', writes, 'durable')
+      : this.send('announced', writes, `${writer} ${encodeNotice(writes, NOTICE_MAX)}`);
+  }
+
+  /** Like `write` without notifications. A batch in which each write has a conflict does not wait for the disk in any case. */
+  writeLocks(
+    writes: readonly StoreEngineWrite[],
+    isDurable: boolean,
+    session?: Pick<Database, 'query'>,
+  ): Promise<Written> {
+    return this.send('locks', writes, isDurable ? 'durable' : '', session);
+  }
+
+  /** The head of the store, and the latest revision of the members of its cluster. */
+  async readHeads(): Promise<readonly [store: TableHead, membersLatest: number]> {
+    return this.headOf(await this.table.query(this.sql.heads, [this.cluster], true));
+  }
+
+  /** Resolves when all earlier commits of this session are on the disk. The key must have a row. */
+  async awaitDisk(key: string, session: Pick<Database, 'query'>): Promise<void> {
+    const rows = await this.table.query(this.sql.awaitDisk, [this.cluster, listOfKeys([key])], true, session);
+    if (rows.length === 0) throw new Error('another program has deleted the row of a lock');
   }
 
   /** Removes the rows of entries that were deleted before this time, in milliseconds. */
@@ -147,6 +153,51 @@ export class EntryTable {
   /** Without a change. */
   notify(channel: string, payload: string): Promise<unknown> {
     return this.table.query(this.sql.notify, [channel, payload]);
+  }
+
+  private async send(
+    kind: keyof ReturnType<typeof writeStatements>,
+    writes: readonly StoreEngineWrite[],
+    ending: string,
+    session?: Pick<Database, 'query'>,
+  ): Promise<Written> {
+    const spareSecret = this.spareSecret ?? randomBytes(16).toString('hex');
+    this.spareSecret = undefined;
+    const values = [
+      this.cluster,
+      listOfKeys(writes.map(({ key }) => key)),
+      listOf(writes.map(({ bytes }) => bytes && encoded(bytes))),
+      listOf(writes.map(({ expected }) => expected)),
+      String(writes.reduce((least, { known = least }) => Math.min(least, known), Number.MAX_SAFE_INTEGER)),
+      spareSecret,
+      ending,
+    ];
+    if (writes.length !== 1) values.push(String(writes.length));
+    const rows = await this.table.query(
+      this.sql[kind][writes.length === 1 ? 'one' : 'many'],
+      values,
+      true,
+      session,
+    );
+    const [identity = '', secret = '', latest, previous, results = '', , storeLatest] = String(
+      rows[0]?.[0],
+    ).split('|');
+    if (latest === undefined) throw new Error('PostgreSQL sent no result for a write');
+    if (secret !== spareSecret) this.spareSecret = spareSecret;
+    const [revisions, conflicts] = [new Map<string, number>(), new Map<string, number>()];
+    for (const result of results === '' ? [] : results.split(',')) {
+      const [key = '', revision, isWritten] = result.split(' ');
+      (isWritten === 't' ? revisions : conflicts).set(textOf(key), Number(revision));
+    }
+    return {
+      identity,
+      secret,
+      latest: Number(latest),
+      previous: Number(previous),
+      revisions,
+      conflicts,
+      storeLatest: storeLatest ? Number(storeLatest) : undefined,
+    };
   }
 
   private headOf([row]: readonly Row[]): readonly [head: TableHead, other: number] {
@@ -208,22 +259,8 @@ export function bytesOf(base64: string): Buffer {
   return Buffer.from(base64, 'base64');
 }
 
-/** The array in a parameter that `listOf` has made. */
-export function list(parameter: string): string {
-  return `string_to_array(${parameter}::text, ' ', '-')`;
-}
-
-export const clock = '(extract(epoch from clock_timestamp()) * 1000000)::bigint';
-
 function statements(table: string) {
   const identity = eraOf(table);
-  const count = '$5::text::int';
-  /** The item of a list that belongs to a new row. Its revision determines the place. */
-  const item = (parameter: string, row: string) =>
-    `(select ${list(parameter)})[${row}.revision - (select latest - ${count} from head)]`;
-  /** A deletion that the writer does not know matches no condition. */
-  const isExpected = `${item('$4', 'excluded')} = case when entry.bytes is not null then entry.revision::text
-    when entry.revision <= $7::text::bigint then 'absent' end`;
   const serverAndHead = `server as materialized (
         select case when pg_is_in_recovery() then null else ${identity} end as identity),
       head as (select latest, trimmed, encode(bytes, 'hex') as secret from ${table} ${byPrimaryKey(`''`)})`;
@@ -242,48 +279,24 @@ function statements(table: string) {
       left join sized on coalesce(bytes_before, 0) < ${PAGE_BYTES}
       order by sized.revision`;
   return {
+    ...writeStatements(table),
+    heads: `with ${serverAndHead}
+      select identity, secret, latest::text as latest, ${latestOf(table, `$1::text || ' members'`)}::text as members
+      from server left join head on true`,
+    // A commit waits only if its transaction has written to the log before, as this lock does. Its row is no other write's concern.
+    awaitDisk: `select ${DURABILITY} from ${table} ${byPrimaryKey(`decode($2::text, 'base64')`)} for key share`,
     changes: page(''),
     entries: page(' and bytes is not null'),
     deleted: `select encode(key, 'base64') as key from unnest(${list('$2')}) as wanted,
       lateral (select key, revision from ${table} where cluster = $1::text and key = decode(wanted, 'base64') and bytes is null limit 1) as entry
       where revision > $3::text::bigint`,
-    notify: `select pg_notify($1::text, $2::text)::text as notified, set_config('synchronous_commit', 'off', true) as durability`,
+    notify: `select pg_notify($1::text, $2::text)::text as notified, ${NO_DURABILITY}`,
     // The limit makes the planner look up each key by itself.
     read: `with ${serverAndHead}
       select ${columns} from server left join head on true
       left join unnest(${list('$2')}) as wanted on true
       left join lateral (select key, revision, bytes from ${table}
         ${byPrimaryKey(`decode(wanted, 'base64')`)}) as entry on true`,
-    // Only `on conflict` always uses the index. The plan of an update is made while the table is small, and reads all rows.
-    // If an expected entry has no row, this inserts a deleted one and reports a conflict. An inserted row has no `xmax`.
-    // A row with a conflict is returned unchanged, so that the writer needs no further statement to learn its revision.
-    // The last columns apply to the whole transaction: its commit waits for the disk, and nodes are notified.
-    // Changes that are too large for a notification are announced as a gap, which the nodes then read.
-    write: `with head as (
-        insert into ${table} as head (cluster, key, revision, latest, previous, trimmed, bytes)
-        select $1::text, '', null::bigint, now + ${count}, now, now, decode($9::text, 'hex') from (select ${clock} as now) as clock
-        on conflict (cluster, key) do update
-        set previous = head.latest, latest = greatest(head.latest, ${clock}) + ${count},
-          bytes = coalesce(head.bytes, excluded.bytes)
-        returning latest, previous, encode(bytes, 'hex') as secret),
-      written as (
-        insert into ${table} as entry (cluster, key, revision, bytes)
-        select $1::text, decode(key, 'base64'), head.latest - ${count} + place,
-          case when expected = 'absent' then decode(bytes, 'base64') end
-        from head, unnest(${list('$2')}, ${list('$3')}, ${list('$4')}) with ordinality as input (key, bytes, expected, place)
-        on conflict (cluster, key) do update
-        set revision = case when ${isExpected} then excluded.revision else entry.revision end,
-          bytes = case when ${isExpected} then decode(${item('$3', 'excluded')}, 'base64') else entry.bytes end
-        returning key, revision, bytes is not null as is_present, case when xmax = 0 then ${item('$4', 'entry')} = 'absent'
-          else (select latest from head) - revision between 0 and ${count} - 1 end as is_written)
-      select ${identity} as identity, secret, latest::text as latest, previous::text as previous,
-        encode(key, 'base64') as key, case when is_written then revision::text end as revision,
-        case when is_present then revision::text end as found, ${DURABILITY},
-        (select pg_notify('${SECRET_CHANNEL}' || secret, concat_ws(' ', $6::text, $8::text,
-            case when $8::text = '' and exists (select from written where is_written) then -1 else previous end, latest,
-            (select string_agg((latest - revision)::text, ' ') from written where is_written and $8::text <> '')))::text
-          from head where $6::text <> '') as announced
-      from head left join written on is_written or is_present`,
     // `trimmed` passes the rows that were looked at, so all nodes together look at each row once, and lock the head only if there is one.
     trim: `with old as materialized (select revision from ${table}
         where cluster = $1::text and revision < (select ${clock} - $2::text::bigint * 1000)

@@ -28,6 +28,7 @@ import { changesIn, entriesIn, entryFrom, packed, partsOf, revisionFrom, textsIn
 import {
   CHANGES,
   CHANGES_KEPT,
+  HEADS,
   IS_INTACT,
   LIST,
   READ_CLOCK,
@@ -104,13 +105,13 @@ export class RedisStoreEngine implements EngineSpace {
     /** Name of the entries, and of the channel for notifications. */
     private readonly name: string,
     private readonly space: EngineSpaceName = 'store',
-    /** Only for the locks: the name of the store. */
-    storeName?: string,
+    /** For the locks, this is the store. For the store, these are the members, whose poll its probe replaces too. */
+    private readonly related?: RedisStoreEngine,
   ) {
     const { write, read } = scriptsOf(space);
     this.writing = write;
     this.reading = read;
-    this.keys = [name, `${name}:changes`, ...(storeName === undefined ? [] : [storeName])];
+    this.keys = [name, `${name}:changes`, ...(related ? [related.name] : [])];
   }
 
   get guarantee(): 'engine' | 'best-effort' {
@@ -206,6 +207,7 @@ export class RedisStoreEngine implements EngineSpace {
   }
 
   async read(key: string, signal: AbortSignal): Promise<StoreEngineEntry | undefined> {
+    if (key === '' && this.space === 'store') return this.probe(signal);
     const [era, value] = partsOf(await this.run(this.reading, [key], signal));
     const entry = entryFrom(key, value);
     return entry && { ...entry, era: String(era) };
@@ -243,6 +245,13 @@ export class RedisStoreEngine implements EngineSpace {
 
   private run(script: string, args: readonly (string | Uint8Array)[], signal: AbortSignal): Promise<unknown> {
     return this.connection.run(script, this.keys, args, signal);
+  }
+
+  /** No entry has the empty key, by which a node asks whether the server answers. The heads that come with the answer replace a poll. */
+  private async probe(signal: AbortSignal): Promise<undefined> {
+    const [era, ...revisions] = textsIn(await this.run(HEADS, [], signal));
+    for (const [at, space] of [this, this.related].entries())
+      space?.follower?.compare(era === space.era ? Number(revisions[at]) : undefined);
   }
 
   private async execute(

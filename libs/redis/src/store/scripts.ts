@@ -212,6 +212,10 @@ if #redis.call('XRANGE', KEYS[2], ARGV[1], ARGV[1]) > 0 then return { '1' } end
 local isFull = #redis.call('XRANGE', KEYS[2], ARGV[1], '+', 'COUNT', ${CHANGES_KEPT.min}) == ${CHANGES_KEPT.min}
 return { era == ARGV[2] and isFull and '1' or '0' }`;
 
+/** The result is the era as in `CHANGES`, and the latest revisions of the store and of the members, whose hash may be `KEYS[3]`. */
+export const HEADS = `${PRIMARY}${REPLICAS}
+return { era .. replicas, redis.call('HGET', KEYS[1], '') or '', KEYS[3] and redis.call('HGET', KEYS[3], '') or '' }`;
+
 /** `ARGV`: keys. The result has the value of each, or `''`. */
 export const READ_MANY = `${PRIMARY}
 local values = {}

@@ -139,7 +139,9 @@ export class SharedLimits {
 
   private learn({ node, value, isOwn }: SeenEntry): void {
     const content = value.peek();
-    const [bytesMax, flags, readsRecords, countsInEngine]: readonly unknown[] = Array.isArray(content) ? content : [];
+    const [bytesMax, flags, readsRecords, countsInEngine]: readonly unknown[] = Array.isArray(content)
+      ? content
+      : [];
     if (readsRecords === 1 || isOwn) this.withoutRecords.delete(node.incarnation);
     else this.withoutRecords.add(node.incarnation);
     if (countsInEngine === 1 || isOwn) this.withoutCounts.delete(node.incarnation);

@@ -95,6 +95,7 @@ export class EngineAccess {
     space: Pick<StoreEngine, 'read' | 'write'>,
     decode: Decode<Content>,
     request: EntryRequest<Content>,
+    mayBeLost = false,
   ): Promise<EntryAnswer<Content>> {
     const key = storedKeyOf(request.key);
     const answer = await this.attempt<EntryAnswer<Content>>(task, (signal) => {
@@ -104,7 +105,10 @@ export class EngineAccess {
           entry: entry && { content: decode(entry.bytes), revision: entry.revision, era: entry.era },
         }));
       const { content, expected, known, era } = request;
-      return space.write({ key, bytes: content && encodeEntry(content), expected, known, era }, signal);
+      return space.write(
+        { key, bytes: content && encodeEntry(content), expected, known, era, mayBeLost },
+        signal,
+      );
     });
     return answer ?? { type: 'failed' };
   }

@@ -2,9 +2,11 @@
 import {
   type EngineLocks,
   GATE_KEY,
+  LOCK_TRUST_MS,
   type EngineLocksConfig,
   type EngineLocksEffect,
   type EngineLocksInput,
+  type EntryRequest,
   type GateRequest,
   type GateSurvey,
   type LockListing,
@@ -97,10 +99,12 @@ export class LocksDriver {
     switch (effect.type) {
       case 'read':
       case 'write':
-        return void access.execute(TASK, space, decodeLock, effect).then((answer) => {
-          this.reportBlocks();
-          driver.feed({ type: 'answered', key: effect.key, answer });
-        });
+        return void access
+          .execute(TASK, space, decodeLock, effect, this.isShortRelease(effect))
+          .then((answer) => {
+            this.reportBlocks();
+            driver.feed({ type: 'answered', key: effect.key, answer });
+          });
       case 'sweep':
         return void access.execute(TASK, space, decodeLock, effect.write);
       case 'list':
@@ -110,6 +114,12 @@ export class LocksDriver {
       default:
         this.report(effect);
     }
+  }
+
+  /** If such a write is lost, the lock ends by itself, in no more time than the gate stays closed after a crash (G2). */
+  private isShortRelease(request: EntryRequest<LockRecord>): boolean {
+    if (request.type === 'read' || request.content?.owner) return false;
+    return (this.machine.peek(request.key)?.content.owner?.ttlMs ?? Infinity) <= LOCK_TRUST_MS;
   }
 
   private async surveyGate({ write }: GateRequest): Promise<GateSurvey | undefined> {

@@ -18,6 +18,8 @@ export interface ChangePage {
 const EARLY_MAX = 1_024;
 /** Notifications count as unreliable for this time after a change came without one, in milliseconds. */
 const DOUBT_MS = 60_000;
+/** A comparison puts off the poll by so many of its intervals, so that the next one comes first. */
+const COMPARED_POLLS = 1.1;
 
 /** Implements `StoreEngine.follow` by reading pages of changes, unless notifications have brought them. */
 export class ChangeFollower {
@@ -25,6 +27,7 @@ export class ChangeFollower {
   private isWaiting = false;
   /** The last page did not reach the latest change. */
   private isBehind = false;
+  private pollAt = 0;
   private changedAt = -Infinity;
   private unannouncedAt = -Infinity;
   /** Changes that came before earlier ones, by the revision that they follow. */
@@ -66,11 +69,15 @@ export class ChangeFollower {
       hasPolled = false;
       this.report(page.changes, page.last, page.last < page.latest);
       if (this.isBehind || !this.reportEarly()) continue;
-      this.isWaiting = true;
-      await pause(this.pollMs(), this.waiting.signal, BACKGROUND_RUNTIME);
-      this.isWaiting = false;
-      hasPolled = !this.waiting.signal.aborted;
+      hasPolled = await this.awaitCause();
     }
+  }
+
+  /** Another request has read the latest revision, which replaces a poll if nothing has changed. Undefined stands for another era. */
+  compare(latest: number | undefined): void {
+    if (!this.isWaiting || this.waiting.signal.aborted) return;
+    this.pollAt = latest === this.after ? monotonicMs() + COMPARED_POLLS * this.pollMs() : 0;
+    if (this.pollAt === 0) this.wake();
   }
 
   /** Notifications have only now begun to work, so the changes that came without one prove nothing. */
@@ -94,6 +101,19 @@ export class ChangeFollower {
     if (this.early.size >= EARLY_MAX) return this.wake();
     this.early.set(previous, { changes, latest });
     if (this.isWaiting && !this.reportEarly()) this.wake();
+  }
+
+  /** Resolves with true if the cause of the next read is a poll. */
+  private async awaitCause(): Promise<boolean> {
+    const { signal } = this.waiting;
+    this.isWaiting = true;
+    this.pollAt = monotonicMs() + this.pollMs();
+    for (let awaited = 0; awaited < this.pollAt && !signal.aborted;) {
+      awaited = this.pollAt;
+      await pause(awaited - monotonicMs(), signal, BACKGROUND_RUNTIME);
+    }
+    this.isWaiting = false;
+    return this.pollAt === 0 || !signal.aborted;
   }
 
   /** Returns false if a gap remains. */
