@@ -27,6 +27,7 @@ import { hasSection, writeSection } from './page.mjs';
 import { benchReplicas } from './replicas/main.mjs';
 import { benchSharing } from './sharing/main.mjs';
 import { benchStore } from './store/main.mjs';
+import { benchWaits } from './waits/main.mjs';
 
 const BENCHES = {
   recovery: benchRecovery,
@@ -52,6 +53,7 @@ const BENCHES = {
   requests: benchRequests,
   application: benchApplication,
   calls: benchCalls,
+  waits: benchWaits,
   cluster: benchCluster,
   nodes: benchClusterCosts,
   store: benchStore,
@@ -68,6 +70,7 @@ const BENCHES = {
 const USUAL = [
   'recovery',
   'calls',
+  'waits',
   'ticks',
   'idle',
   'routes',
@@ -84,10 +87,10 @@ const COLUMNS = [50, 26, 44, 17, 7];
 const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
-  --only <pattern>   only these rows of recovery, runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, limits, application and calls;
+  --only <pattern>   only these rows of recovery, runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, limits, application, waits and calls;
                      for leader: mesh, PostgreSQL or Redis; for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
-  --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, sharing, distant and redlock
+  --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, waits, sharing, distant and redlock
   --peers            installs further systems in a temporary folder, and measures them as well
   --check            fails if a row costs ${WORSE} times as much as in a build beside it
   --write            replaces the figures in docs/benchmarks.md and in the README`;

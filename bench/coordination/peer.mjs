@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { serve, writeLoad } from '../load.mjs';
 import { hazelcastClient } from '../peers/hazelcast.mjs';
 import { fromPeers } from '../peers/install.mjs';
+import { replicaWaitOf } from '../peers/redis.mjs';
 
 const TTL_MS = 10_000;
 const SYSTEMS = { redis, etcd, hazelcast };
@@ -27,20 +28,23 @@ async function redis(url) {
     numberOfKeys: 1,
     lua: `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0`,
   });
+  const wait = replicaWaitOf(client);
+  const replicated = (sent) => (process.env.BENCH_REPLICAS ? Promise.all([sent, wait()]) : sent);
+  const release = (key, id) => replicated(client.unlock(`lock-${key}`, id));
   const revisions = new Map();
   const acquire = async (key) => {
     const id = randomUUID();
-    await client.set(`lock-${key}`, id, 'PX', TTL_MS, 'NX');
+    await replicated(client.set(`lock-${key}`, id, 'PX', TTL_MS, 'NX'));
     return id;
   };
   return {
     async writeIf(key, value) {
       const revision = revisions.get(key) ?? 0;
       revisions.set(key, revision + 1);
-      await client.writeIf(key, revision, revision + 1, value);
+      await replicated(client.writeIf(key, revision, revision + 1, value));
     },
-    lock: async (key) => void client.unlock(`lock-${key}`, await acquire(key)),
-    runLocked: async (key) => client.unlock(`lock-${key}`, await acquire(key)),
+    lock: async (key) => void release(key, await acquire(key)),
+    runLocked: async (key) => release(key, await acquire(key)),
   };
 }
 

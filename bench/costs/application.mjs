@@ -70,6 +70,7 @@ const ON_EACH_BACKEND = [
   'cache miss, one connection',
   'throttled request',
   'throttled request, one connection',
+  'throttled request, clients use all nodes',
   'throttled request, `exact: false`',
   'socket.io broadcast',
 ];

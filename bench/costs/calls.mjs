@@ -28,8 +28,8 @@ const GROUPS = [
     ],
   },
   {
-    title: 'one Redis server',
-    theirs: redis(startRedis, '../coordination/peer.mjs', 2),
+    title: 'Redis, two replicas',
+    theirs: redis(startReplicatedRedis, '../coordination/peer.mjs', 2, { BENCH_REPLICAS: '2' }),
     ours: cluster,
     measures: [
       { what: 'conditional write', act: 'writeIf', count: 10_000, atMost: 1 },
@@ -58,23 +58,13 @@ const GROUPS = [
     measures: [{ what: 'message with an answer, one at a time', act: 'request', count: 1_500, lanes: 1 }],
   },
   {
-    title: 'bare SET',
-    theirs: redis(startRedis, '../engines/client.mjs'),
+    title: 'SET that three clients hear',
+    theirs: redis(startRedis, '../engines/client.mjs', 3, { BENCH_NOTIFIES: '1' }),
     ours: engine,
     measures: [{ what: 'write to the Redis engine, one at a time', count: 1_500, lanes: 1, atMost: 2 }],
   },
   {
-    title: 'bare upsert',
-    theirs: (processes) =>
-      withPostgres(processes, async (env) => [await processes.start(path('../engines/client.mjs'), env)]),
-    ours: (processes, program) => withPostgres(processes, (env) => startOnEngine(processes, program, env)),
-    measures: [
-      { what: 'write to the PostgreSQL engine', count: 2_000 },
-      { what: 'write to the PostgreSQL engine, one at a time', count: 200, lanes: 1 },
-    ],
-  },
-  {
-    title: 'upsert that notifies three listeners',
+    title: 'upsert that three clients hear',
     theirs: (processes) =>
       withPostgres(processes, async (env) => {
         const clients = [];
@@ -84,7 +74,10 @@ const GROUPS = [
         return clients;
       }),
     ours: (processes, program) => withPostgres(processes, (env) => startOnEngine(processes, program, env)),
-    measures: [{ what: 'the same lone write, which three nodes hear', count: 200, lanes: 1 }],
+    measures: [
+      { what: 'write to the PostgreSQL engine', count: 2_000 },
+      { what: 'write to the PostgreSQL engine, one at a time', count: 200, lanes: 1 },
+    ],
   },
 ];
 
@@ -139,11 +132,7 @@ async function cluster(processes, program) {
 }
 
 function engine(processes, program) {
-  return withServers(processes, startRedis, async (url) => {
-    const node = await processes.start(program(STORE), { ...clusterEnv(1), ...envOf(url) });
-    await node.ask('join');
-    return [node];
-  });
+  return withServers(processes, startRedis, (url) => startOnEngine(processes, program, engineEnv(url)));
 }
 
 /** @type {(processes: Processes, start: (env: object) => Promise<object[]>) => Promise<object>} */
@@ -160,17 +149,18 @@ async function startOnEngine(processes, program, env) {
   return nodes;
 }
 
-function redis(open, file, clients = 1) {
+function redis(open, file, clients = 1, env = {}) {
   return (processes) =>
     withServers(processes, open, (url) =>
       Promise.all(
         Array.from({ length: clients }, () =>
-          processes.start(path(file), { ...envOf(url), CLUSTER_ENGINE: url }),
+          processes.start(path(file), {
+            ...env,
+            BENCH_SYSTEM: 'redis',
+            BENCH_SERVER: url,
+            CLUSTER_ENGINE: url,
+          }),
         ),
       ),
     );
-}
-
-function envOf(url) {
-  return { BENCH_SYSTEM: 'redis', BENCH_SERVER: url, CLUSTER_STORE: 'redis', CLUSTER_REDIS_URL: url };
 }

@@ -15,11 +15,12 @@ const SETTLE_MS = 15;
 
 /**
  * The systems take turns with `work(system)`, which resolves as `callLoad` does. A system has `nodes`, and may have `servers`.
- * Returns the rounds of each system, with `cpu`: microseconds for each call in all its processes.
+ * Returns the rounds of each system, with `cpu`: microseconds for each call in all its processes. `prepare(system)` comes before
+ * each round, and does not count.
  */
 export async function costsOf(
   systems,
-  { quick, profile, settleMs = SETTLE_MS, warmUpRounds = WARM_UP_ROUNDS },
+  { quick, profile, settleMs = SETTLE_MS, warmUpRounds = WARM_UP_ROUNDS, prepare },
   work,
 ) {
   const results = systems.map(() => []);
@@ -27,6 +28,7 @@ export async function costsOf(
   for (let round = -warmUpRounds; round < (quick ? 3 : 5) * WINDOW_ROUNDS; round++)
     for (const [index, system] of systems.entries()) {
       if (profile && round === 0) printProfiles ??= await startProfiles(systems.slice(1));
+      if (prepare) await prepare(system).then(() => pause(SETTLE_MS));
       const before = systemMicros(system);
       const result = await work(system);
       await pause(settleMs);

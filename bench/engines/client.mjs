@@ -6,6 +6,8 @@ import { serve, writeLoad } from '../load.mjs';
 
 const CLIENTS = { etcd, nats, postgres, redis };
 const engine = new URL(process.env.CLUSTER_ENGINE);
+/** With BENCH_NOTIFIES, each client of PostgreSQL or Redis listens, and hears the key and the value of each write. */
+const notifies = process.env.BENCH_NOTIFIES !== undefined;
 const set = await CLIENTS[engine.protocol.slice(0, -1)](engine);
 
 serve({ write: (load) => writeLoad(set, load) });
@@ -31,14 +33,16 @@ async function postgres({ href: connectionString }) {
   const pool = new pg.Pool({ connectionString });
   await pool.query('create table if not exists bare (key text primary key, value text)');
   const upsert = 'insert into bare values ($1, $2) on conflict (key) do update set value = excluded.value';
-  // With BENCH_NOTIFIES, each client listens, and hears the key and the value of each write.
-  const notifies = process.env.BENCH_NOTIFIES !== undefined;
   if (notifies) await (await pool.connect()).query('listen bare');
   const text = notifies ? `${upsert} returning pg_notify('bare', key || ' ' || value)` : upsert;
   return (key, value) => pool.query({ name: 'set', text, values: [key, value] });
 }
 
-function redis({ href: url }) {
+async function redis({ href: url }) {
   const client = new Redis(url);
-  return (key, value) => client.set(`bare:${key}`, value);
+  if (!notifies) return (key, value) => client.set(`bare:${key}`, value);
+  await new Redis(url).on('message', () => undefined).subscribe('bare');
+  const lua = `redis.call('set', KEYS[1], ARGV[1]) redis.call('publish', 'bare', KEYS[1] .. ' ' .. ARGV[1])`;
+  client.defineCommand('tell', { numberOfKeys: 1, lua });
+  return (key, value) => client.tell(`bare:${key}`, value);
 }

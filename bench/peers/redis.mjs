@@ -21,6 +21,21 @@ export async function startReplicatedRedis(owned) {
   return url;
 }
 
+/**
+ * Returns a function that resolves when one of the two replicas has all earlier writes of this client, which makes a majority of three. One
+ * `WAIT` serves all writes of a turn.
+ */
+export function replicaWaitOf(client) {
+  let replicated;
+  return () =>
+    (replicated ??= new Promise((resolve) => {
+      process.nextTick(() => {
+        replicated = undefined;
+        resolve(client.wait(1, 0));
+      });
+    }));
+}
+
 /** Time until a running server has copied this many keys of 100 bytes, in milliseconds, and the bytes for each of them. */
 export async function joinRedis(owned, count) {
   const url = await startRedis(owned);

@@ -3,6 +3,7 @@ import { readLoad, serve, writeLoad } from '../load.mjs';
 import { hazelcastClient } from '../peers/hazelcast.mjs';
 import { fromPeers } from '../peers/install.mjs';
 import { openMnesia } from '../peers/mnesia.mjs';
+import { replicaWaitOf } from '../peers/redis.mjs';
 
 const SYSTEMS = {
   redis,
@@ -22,18 +23,10 @@ function loadOf(set) {
   return (load) => writeLoad(set, load);
 }
 
-/** `WAIT 1` resolves when one of the two replicas has all earlier writes: a majority of three. One `WAIT` serves all writes of a turn. */
 async function redis(url) {
   const Redis = fromPeers('ioredis');
   const client = new Redis(url, { enableAutoPipelining: true });
-  let replicated;
-  const wait = () =>
-    (replicated ??= new Promise((resolve) => {
-      process.nextTick(() => {
-        replicated = undefined;
-        resolve(client.wait(1, 0));
-      });
-    }));
+  const wait = replicaWaitOf(client);
   const set = (key, value) =>
     Promise.all([client.set(key, typeof value === 'string' ? value : JSON.stringify(value)), wait()]);
   get = (load) => readLoad(set, (key) => client.get(key).then(JSON.parse), load);
