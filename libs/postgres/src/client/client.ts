@@ -39,6 +39,7 @@ export function isPostgresJs(client: PostgresClient): client is PostgresJsClient
 /** A connection of `pg`. `processID` is that of the server's process, or a made-up one behind a pooler. */
 export interface PgConnection {
   readonly processID?: unknown;
+  readonly pipeline?: boolean;
   /** Missing with `pg-native`. */
   readonly connection?: { readonly stream: { destroy(): unknown } };
   connect(): Promise<unknown>;

@@ -3,7 +3,7 @@
 export interface Connection {
   /** Resolves after the login, with the process id that the server has announced. A pooler invents it. */
   connect(): Promise<unknown>;
-  /** A statement with a name keeps its plan, if the client can do that. */
+  /** A statement with a name keeps its plan, if the client can do that. It must return only texts. */
   query(sql: string, values: readonly string[], name?: string): PromiseLike<unknown>;
   /** Closes the socket without waiting for the server. */
   destroy(): void;

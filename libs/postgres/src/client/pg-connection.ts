@@ -3,6 +3,7 @@ import { ClusterError } from '@nest-cluster/core';
 import { codeOf, messageOf } from '@nest-cluster/core/engine';
 import type { PgPool } from './client.js';
 import type { OpenConnection } from './connection.js';
+import { PgStatement } from './pg-statement.js';
 import { urlsForPg } from './url.js';
 
 /** With the configuration and the hooks of this pool. They do not count as its own. */
@@ -12,6 +13,7 @@ export function pgOpener(pool: PgPool): OpenConnection {
     client.on('error', (error) => listener.lost(error));
     client.on('end', () => listener.lost(new Error('the connection was closed')));
     client.on('notification', ({ payload = '', channel }) => listener.notified(payload, channel));
+    const parsed = new Set<string>();
     return {
       async connect() {
         await client.connect();
@@ -19,7 +21,18 @@ export function pgOpener(pool: PgPool): OpenConnection {
         pool.emit?.('connect', client);
         return client.processID;
       },
-      query: (text, values, name) => client.query({ text, values, ...(name !== undefined && { name }) }),
+      query(text, values, name) {
+        // `pg-native` and the pipeline mode take only the queries of `pg` itself.
+        if (name === undefined || client.connection === undefined || client.pipeline)
+          return client.query({ text, values, ...(name !== undefined && { name }) });
+        return new Promise((resolve, reject) => {
+          void client.query(
+            new PgStatement(name, text, values, parsed, (error, rows) =>
+              error ? reject(error) : resolve(rows),
+            ),
+          );
+        });
+      },
       destroy() {
         client.end().catch(() => undefined);
         client.connection?.stream.destroy();

@@ -7,5 +7,5 @@ export type Row = readonly unknown[];
 export function rowsOf(result: unknown): readonly Row[] {
   const rows: unknown = isRecord(result) ? result['rows'] : result;
   if (!Array.isArray(rows)) throw new Error('the client for PostgreSQL returned no rows');
-  return rows.map((row: unknown) => (isRecord(row) ? Object.values(row) : []));
+  return rows.map((row: unknown) => (Array.isArray(row) ? row : isRecord(row) ? Object.values(row) : []));
 }

@@ -28,6 +28,9 @@ import { EntryStore } from '../store/entry-store.js';
 /** Time for which a reader stays registered, in milliseconds. */
 const READER_MS = 60_000;
 
+/** So many names of channels are remembered, because a hash costs as much as the rest of a packet. */
+const CHANNELS_MAX = 1_024;
+
 /** The payload of an alert, which is no packet. An empty one means that a subscription has begun. */
 export const ALERT = '!';
 
@@ -62,6 +65,7 @@ export class PostgresPubSub implements PubSub {
   private readonly table: Table;
   private readonly sql: ReturnType<typeof statements>;
   private readonly id = randomUUID();
+  private channels = { secret: '', names: new Map<string, string>() };
   private hasWarned = false;
 
   constructor(
@@ -128,7 +132,12 @@ export class PostgresPubSub implements PubSub {
   }
 
   secretChannelOf(name: string): string {
-    return this.channelOf(this.secret.text, name);
+    const { text } = this.secret;
+    if (this.channels.secret !== text || this.channels.names.size >= CHANNELS_MAX)
+      this.channels = { secret: text, names: new Map() };
+    const channel = this.channels.names.get(name) ?? this.channelOf(text, name);
+    this.channels.names.set(name, channel);
+    return channel;
   }
 
   close(): void {
