@@ -28,10 +28,10 @@ import { entryKeyOf } from './entry-key.js';
 import { hideEntry } from './hidden-entry.js';
 import { LateDeletes } from './late-deletes.js';
 import { noteWrite, watchWrites, type LaterWrites } from './later-writes.js';
-import { MissBatches } from './miss-batches.js';
 import { stopSerializing } from './module-keyvs.js';
 import { Patience, PROBE_KEY } from './patience.js';
 import { CLEAR_MARK, listOrMarkClear } from './namespace-clears.js';
+import { ReadBatches } from './read-batches.js';
 import { StoredForms } from './stored-forms.js';
 import { WholeKeys } from './whole-keys.js';
 
@@ -82,7 +82,8 @@ export class ClusterKeyv {
   private readonly forms = new StoredForms();
   /** A module that is loaded after the start gets its Keyv only after it has made this adapter, so the first call looks again. */
   private hasNewKeyv = false;
-  private readonly misses: MissBatches;
+  private readonly hits: ReadBatches;
+  private readonly misses: ReadBatches;
   /** Keyv has passed a key without its namespace, as it does with `useKeyPrefix: false`. */
   private hasBareKeys = false;
 
@@ -100,7 +101,8 @@ export class ClusterKeyv {
     });
     this.prefix = options.prefix ?? 'cache:';
     if (this.prefix !== '') this.claim(this.prefix);
-    this.misses = new MissBatches(runtimeOf(store));
+    this.hits = new ReadBatches(runtimeOf(store), 'hits');
+    this.misses = new ReadBatches(runtimeOf(store), 'misses');
     this.writing = withoutClaim({
       ack: choiceOption('ack of ClusterKeyv', options.ack, ['local', 'quorum', 'all']) ?? 'local',
     });
@@ -121,9 +123,9 @@ export class ClusterKeyv {
     if (this.isOutdated(entry)) return undefined;
     this.evictionFor(key)?.used(entry);
     const value = await hideEntry(this.store.get(entry), entry);
-    const batch = value === undefined ? this.misses.joinBatch() : undefined;
-    if (batch === undefined) return this.forms.unpack(value) as Value | undefined;
-    await batch;
+    const batch = (value === undefined ? this.misses : this.hits).joinBatch();
+    if (batch) await batch;
+    if (batch === undefined || value !== undefined) return this.forms.unpack(value) as Value | undefined;
     // The caller of an outdated miss would replace a newer value.
     if (!this.store.ready || !this.store.has(entry)) return undefined;
     return this.forms.unpack(await this.store.get(entry)) as Value | undefined;
