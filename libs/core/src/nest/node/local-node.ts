@@ -33,6 +33,9 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
   hasFailed = false;
   private readonly logger = new TextLogger('Cluster');
   private readonly names = new Map<NodePart<Running>, string>();
+  /** Each run of a job asks for these several times. */
+  private listedParts: readonly NodePart<Running>[] | undefined;
+  private obstacles: readonly NonNullable<NodePart<Running>['obstacles']>[] | undefined;
   private life: Life<Running> = { type: 'new' };
   private returning: Promise<void> | undefined;
 
@@ -55,12 +58,13 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
   }
 
   get parts(): readonly NodePart<Running>[] {
-    return [...this.names.keys()];
+    return (this.listedParts ??= [...this.names.keys()]);
   }
 
   /** `name` is for the log. */
   register(name: string, part: NodePart<Running>): void {
     this.names.set(part, name);
+    this.listedParts = this.obstacles = undefined;
   }
 
   /** Like `running`, but throws `CLUSTER_NOT_STARTED`. */
@@ -70,7 +74,9 @@ export class LocalNode<Running extends RunningNode = RunningNode> {
   }
 
   has(obstacle: Obstacle): boolean {
-    return this.parts.some(({ obstacles }) => obstacles?.[obstacle]?.());
+    return (this.obstacles ??= this.parts.flatMap(({ obstacles }) => obstacles ?? [])).some((each) =>
+      each[obstacle]?.(),
+    );
   }
 
   /** Called when something changed that the state of the cluster depends on. */

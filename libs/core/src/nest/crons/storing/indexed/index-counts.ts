@@ -32,6 +32,8 @@ export class IndexCounts {
   private full: readonly ScheduleCounts[] = [];
   private fullAt = 0;
   private quickAt = 0;
+  /** The monotonic time of the last count, if that has found no row. */
+  private emptyAt = -Infinity;
   private readonly backlog: IndexBacklog;
   private expiredSince = Infinity;
 
@@ -39,6 +41,7 @@ export class IndexCounts {
     entries: EphemeralEntries,
     private readonly counter: () => string | undefined,
     parksRows: (handler: string) => boolean,
+    private readonly hasHandlers: () => boolean = () => true,
   ) {
     this.backlog = new IndexBacklog(parksRows);
     this.space = entries.space('counts', {
@@ -60,9 +63,12 @@ export class IndexCounts {
   async count(requests: IndexRequests, now: () => number, ending: AbortSignal): Promise<void> {
     const { runtime, engine } = requests.settings;
     if (runtime.mono() < this.quickAt) return;
+    // An application without schedules should not pay for them.
+    if (runtime.mono() < this.emptyAt + QUICK_MS.max && this.own.size > 0 && !this.hasHandlers()) return;
     let all = await requests.ask((index, signal) => index.counts(QUICK_MAX, signal));
     const rows = all.reduce((sum, { schedules }) => sum + Math.min(schedules, QUICK_MAX), 0);
     this.quickAt = runtime.mono() + Math.min(rows * QUICK_MS.row, QUICK_MS.max);
+    this.emptyAt = rows === 0 ? runtime.mono() : -Infinity;
     const isCut = ({ handler, schedules }: ScheduleCounts): boolean =>
       schedules === QUICK_MAX && handler !== WITNESSES;
     if (all.some(isCut) && runtime.mono() >= this.fullAt) {

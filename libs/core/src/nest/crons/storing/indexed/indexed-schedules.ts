@@ -67,6 +67,8 @@ export class IndexedSchedules {
   listRunners: (method: string) => readonly string[] = () => [];
   /** Whether a node has `concurrencyKey` on this method. The placement sets it. */
   hasKeys: (method: string) => boolean = () => false;
+  /** Whether a node has a handler of schedules. The placement sets it. */
+  hasHandlers: () => boolean = () => true;
   private readonly rollout: IndexRollout;
   private opened: Opened | undefined;
   /** Set while this node is in the cluster. */
@@ -90,6 +92,7 @@ export class IndexedSchedules {
       entries,
       () => this.findCounter(),
       (handler) => this.parksRows(handler),
+      () => this.hasHandlers(),
     );
     const trySwitch = (): void =>
       void (this.opened && this.life?.timer && !this.isActive && this.advanceSwitch(this.opened));
