@@ -22,6 +22,7 @@ export { EntryPubSub } from './nest/store/engine/entry-pub-sub.js';
 export { Preparation } from './nest/preparation.js';
 export { ConcurrencyLimit } from './ports/concurrency-limit.js';
 export { WriteBatches } from './nest/store/engine/write-batches.js';
+export { COUNT_STEP_NUMBERS, numbersOfStep } from './ports/engine-counts.js';
 export { firstRunIdAt, RUN_ID_CHARS } from './ports/run-log.js';
 export { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from './ports/schedule-index.js';
 // Tracing.

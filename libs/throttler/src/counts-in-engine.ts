@@ -9,6 +9,8 @@ import { answersIn, countOf, stepOf } from './stored-count.js';
 /** The most clients in one request to the engine, and the most requests that wait for the next ones. */
 const STEPS_MAX = 512;
 const WAITING_MAX = 65_536;
+/** After a batch with so many clients, the next one gathers for so many milliseconds. A batch costs as much as ten of its steps. */
+const BUSY = { steps: 4, ms: 1 };
 const SILENT = `the engine has not answered within ${WAIT_MS} ms`;
 
 interface Request {
@@ -80,9 +82,13 @@ export class CountsInEngine {
   }
 
   /** All requests that have arrived when the event loop has read its sockets share the batch. */
-  private sendSoon(): void {
+  private sendSoon(lastSteps = 0): void {
+    const { runtime } = this;
+    const send = (): void => void runtime.soon(() => void this.sendBatch());
     this.isSending = this.waiting.length > 0;
-    if (this.isSending) this.runtime.soon(() => void this.sendBatch());
+    if (!this.isSending) return;
+    if (lastSteps >= BUSY.steps && lastSteps < STEPS_MAX) runtime.after(BUSY.ms, send);
+    else send();
   }
 
   private async sendBatch(): Promise<void> {
@@ -98,7 +104,7 @@ export class CountsInEngine {
     }
     this.watchdog.end();
     this.sent = undefined;
-    this.sendSoon();
+    this.sendSoon(groups.length);
   }
 
   private takeGroups(): Group[] {

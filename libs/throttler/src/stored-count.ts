@@ -12,11 +12,17 @@ export function stepOf(
 ): CountStep {
   const ttl = Math.ceil(limits.ttl);
   const since = Math.max(0, now - ttl + 1);
-  let [outside, outsideAt, outsideBlockEnd] = [0, 0, 0];
+  let outside = 0;
+  let outsideAt = 0;
+  let outsideBlockEnd = 0;
   for (const { blockedUntil } of others) outsideBlockEnd = Math.max(outsideBlockEnd, blockedUntil);
   const from = outsideBlockEnd > now ? since : Math.max(since, outsideBlockEnd);
-  for (const [at, count] of others.flatMap(({ hits }) => hits))
-    if (at >= from) [outside, outsideAt] = [outside + count, Math.max(outsideAt, at)];
+  for (const { hits } of others)
+    for (const [at, count] of hits) {
+      if (at < from) continue;
+      outside += count;
+      outsideAt = Math.max(outsideAt, at);
+    }
   return {
     key,
     requests,
@@ -40,11 +46,13 @@ export function answersIn(text: string, { requests, now }: CountStep, limits: Li
     windowEnd: Number(windowEnd),
     blockedUntil: added === '0' && Number(blockEnd) > now ? Number(blockEnd) : 0,
   };
-  return Array.from({ length: requests }, () => {
+  const answers: Answer[] = [];
+  while (answers.length < requests) {
     const { answer, next = count } = decide(count, [], limits, now);
     count = next;
-    return answer;
-  });
+    answers.push(answer);
+  }
+  return answers;
 }
 
 export function countOf(text: string): Count {

@@ -36,6 +36,26 @@ export interface CountStep {
   readonly outsideBlockEnd: number;
 }
 
+/** The order of `numbersOfStep`. */
+export const COUNT_STEP_NUMBERS = [
+  'requests',
+  'limit',
+  'now',
+  'at',
+  'since',
+  'windowEnd',
+  'blockEnd',
+  'outside',
+  'outsideAt',
+  'outsideBlockEnd',
+] as const;
+
+/** The numbers of a step, with commas between them. */
+export function numbersOfStep(step: CountStep): string {
+  const { requests, limit, now, at, since, windowEnd, blockEnd, outside, outsideAt, outsideBlockEnd } = step;
+  return `${requests},${limit},${now},${at},${since},${windowEnd},${blockEnd},${outside},${outsideAt},${outsideBlockEnd}`;
+}
+
 /** The counts of one cluster. Each call goes to the primary, and rejects when its signal aborts. */
 export interface EngineCounts {
   /** Resolves with the count after each step. The keys differ. A count lasts at least until its `windowEnd` and its `blockEnd`. */

@@ -3,26 +3,11 @@
  * the disk, so a crash of the server forgets the requests of its last moment.
  */
 import type { CountStep, EngineCounts } from '@nest-cluster/core';
-import { codeOf } from '@nest-cluster/core/engine';
+import { codeOf, COUNT_STEP_NUMBERS, numbersOfStep } from '@nest-cluster/core/engine';
 import type { Database } from '../client/database.js';
 import type { Schema } from '../client/schema.js';
 import { INSUFFICIENT_PRIVILEGE, NO_DURABILITY, type Table } from '../client/table.js';
 import { PostgresRecords, recordTable, ROWS_MAX } from './postgres-records.js';
-
-/** The numbers of a step, in the order of the statement's array. */
-const FIELDS = [
-  'requests',
-  'limit',
-  'now',
-  'at',
-  'since',
-  'windowEnd',
-  'blockEnd',
-  'outside',
-  'outsideAt',
-  'outsideBlockEnd',
-] as const satisfies readonly (keyof CountStep)[];
-type Field = (typeof FIELDS)[number];
 
 export class PostgresCounts implements EngineCounts {
   private readonly table: Table;
@@ -43,8 +28,12 @@ export class PostgresCounts implements EngineCounts {
     const sorted = steps.toSorted((one, other) => (one.key < other.key ? -1 : 1));
     const values = [
       this.name,
-      sorted.map((step) => `${step.key}|${firstCountOf(step)}`).join(';'),
-      `{${sorted.map((step) => `{${FIELDS.map((field) => step[field]).join()}}`).join()}}`,
+      sorted
+        .map(
+          (step) => `${step.key}|${firstCountOf(step)}|${Math.max(step.windowEnd, step.blockEnd) - step.now}`,
+        )
+        .join(';'),
+      `{${sorted.map((step) => `{${numbersOfStep(step)}}`).join()}}`,
     ];
     const rows = await this.table.query(this.sql.add, values, true);
     const counts = new Map(rows.map(([key, count]) => [key, String(count)]));
@@ -70,8 +59,8 @@ export class PostgresCounts implements EngineCounts {
 }
 
 /** The count of a client without a row. The statement would take twice as long if it worked that out too. */
-function firstCountOf({ requests, limit, now, at, windowEnd, blockEnd, ...step }: CountStep): string {
-  const { outside, outsideBlockEnd: blocked } = step;
+function firstCountOf(step: CountStep): string {
+  const { requests, limit, now, at, windowEnd, blockEnd, outside, outsideBlockEnd: blocked } = step;
   const room = Math.max(0, limit - outside);
   const added = blocked > now ? 0 : Math.min(requests, room + Math.sign(blockEnd));
   const log = added > 0 ? `${String(Math.max(at, blocked)).padStart(13, '0')}:0` : '';
@@ -79,13 +68,11 @@ function firstCountOf({ requests, limit, now, at, windowEnd, blockEnd, ...step }
 }
 
 function statements(table: string) {
-  const field = (name: Field): string => `step[1][${FIELDS.indexOf(name) + 1}]`;
+  const field = (name: (typeof COUNT_STEP_NUMBERS)[number]): string =>
+    `step[1][${COUNT_STEP_NUMBERS.indexOf(name) + 1}]`;
   const digits = (time: string): string => `lpad((${time})::text, 13, '0')`;
-  const steps = '(select $3::text::bigint[])';
-  const ofPlace = (name: Field): string => `${steps}[place][${FIELDS.indexOf(name) + 1}]`;
-  const life = `(greatest(${ofPlace('windowEnd')}, ${ofPlace('blockEnd')}) - ${ofPlace('now')}) * interval '1 millisecond'`;
   // Each `offset 0` makes the server work out the columns before it only once. The items of the log sort like their times.
-  const stored = `select string_to_array(encode(record.bytes, 'escape'), ' ') as part, ${steps}[excluded.version : excluded.version] as step offset 0`;
+  const stored = `select string_to_array(encode(record.bytes, 'escape'), ' ') as part, (select $3::text::bigint[])[excluded.version : excluded.version] as step offset 0`;
   const parsed = `select *, greatest(part[4]::bigint, ${field('outsideBlockEnd')}) as blocked, string_to_array(part[6], ',') as log
     from (${stored}) as stored offset 0`;
   const trimmed = `select part, step, blocked, log[width_bucket(
@@ -101,7 +88,7 @@ function statements(table: string) {
   return {
     // The version of a new row is the place of its step. The expiry moves in steps, so most updates change no index.
     add: `insert into ${table} as record (cluster, key, version, expires, bytes)
-      select $1::text, split_part(first, '|', 1), place, now() + 1.25 * ${life}, convert_to(split_part(first, '|', 2), 'UTF8')
+      select $1::text, split_part(first, '|', 1), place, now() + split_part(first, '|', 3)::bigint * interval '1.25 milliseconds', convert_to(split_part(first, '|', 2), 'UTF8')
       from unnest(string_to_array($2::text, ';')) with ordinality as input (first, place)
       on conflict (cluster, key) do update
       set expires = case when record.expires - now() >= (excluded.expires - now()) / 1.25 then record.expires else excluded.expires end,

@@ -3,7 +3,7 @@
  * delete the counts that have ended. A value is `<end> <count>`, and the field `''` has the cursor of the sweep and the date of its last step.
  */
 import type { CountStep, EngineCounts } from '@nest-cluster/core';
-import { messageOf } from '@nest-cluster/core/engine';
+import { messageOf, numbersOfStep } from '@nest-cluster/core/engine';
 import type { RedisAccess } from '../connection.js';
 import { DESPITE_FULL_MEMORY } from '../primary.js';
 import { textsIn } from '../store/responses.js';
@@ -13,7 +13,7 @@ const COUNT_BYTES = 200;
 /** The time between two sweeps: at least `min`, and `count` for each count. That bounds their share of the server's time. In milliseconds. */
 const REST_MS = { min: 1_000, count: 0.05 };
 
-/** `ARGV` has a line for each step. The one write comes last, so a refusal counts nothing. */
+/** `ARGV` has a line with the key and the numbers of each step. The one write comes last, so a refusal counts nothing. */
 const ADD = `
 local function numbersIn(text)
   local numbers = {}
@@ -90,7 +90,14 @@ export class RedisCounts implements EngineCounts {
   }
 
   async add(steps: readonly CountStep[], signal: AbortSignal): Promise<readonly string[]> {
-    return textsIn(await this.connection.run(ADD, this.keys, [steps.map(lineOf).join('\n')], signal));
+    return textsIn(
+      await this.connection.run(
+        ADD,
+        this.keys,
+        [steps.map((step) => `${step.key} ${numbersOfStep(step)}`).join('\n')],
+        signal,
+      ),
+    );
   }
 
   async measure(signal: AbortSignal): Promise<number> {
@@ -111,9 +118,4 @@ export class RedisCounts implements EngineCounts {
       messageOf(error),
     );
   }
-}
-
-function lineOf({ key, requests, limit, now, at, since, windowEnd, blockEnd, ...step }: CountStep): string {
-  const outside = `${step.outside},${step.outsideAt},${step.outsideBlockEnd}`;
-  return `${key} ${requests},${limit},${now},${at},${since},${windowEnd},${blockEnd},${outside}`;
 }

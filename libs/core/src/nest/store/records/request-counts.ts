@@ -3,10 +3,11 @@
  * them within the throttler's share of the budget (S12).
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { invariant } from '@nest-cluster/protocol';
+import { ClusterError, invariant } from '@nest-cluster/protocol';
 import { RequestTimeouts } from '../../../planes/request-timeouts.js';
 import type { CountStep, EngineCounts } from '../../../ports/engine-counts.js';
 import { inBackground, type Cancel, type Runtime } from '../../../ports/runtime.js';
+import { messageOf } from '../../../ports/unknown-value.js';
 import type { ClusterBus } from '../../bus/cluster-bus.js';
 import { LocalNode } from '../../node/local-node.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
@@ -83,7 +84,12 @@ export class RequestCounts {
 
   async clear(): Promise<void> {
     if (!this.mayWrite) return;
-    while (await this.ask((engine, signal) => engine.clear(signal)));
+    try {
+      while (await this.ask((engine, signal) => engine.clear(signal)));
+    } catch (cause) {
+      const text = `the counts of the throttler may not have been deleted: ${messageOf(cause)}`;
+      throw new ClusterError('CLUSTER_STORE_UNAVAILABLE', text, { cause });
+    }
     this.clears++;
     this.measuredBytes = this.addedBytes = 0;
     if (this.bus.handlersOf(CLEARED_TOPIC).length > 0) this.bus.publish(CLEARED_TOPIC, null);
