@@ -101,7 +101,7 @@ export class Proxy {
 export class PostgresServer {
   private constructor(private server: ServerProcess) {}
 
-  static async start(): Promise<PostgresServer> {
+  static async start(...settings: string[]): Promise<PostgresServer> {
     const server = await startIn(async (data) => {
       const password = join(data, '..', 'password');
       await run('/bin/sh', ['-c', `umask 077 && printf ${PASSWORD} > ${password}`]);
@@ -114,7 +114,7 @@ export class PostgresServer {
         `--pwfile=${password}`,
         data,
       ]);
-    });
+    }, settings);
     return new PostgresServer(server);
   }
 
@@ -210,7 +210,10 @@ export class PostgresServer {
   }
 }
 
-function startIn(prepare: (data: string) => Promise<void>): Promise<ServerProcess> {
+function startIn(
+  prepare: (data: string) => Promise<void>,
+  settings: readonly string[] = [],
+): Promise<ServerProcess> {
   return ServerProcess.start(
     {
       program: PROGRAMS.postgres,
@@ -225,6 +228,7 @@ function startIn(prepare: (data: string) => Promise<void>): Promise<ServerProces
         // A crash of the server loses commits that do not wait for the disk.
         '--synchronous_commit=off',
         '--wal_writer_delay=10s',
+        ...settings,
       ],
       isReady: async (port) => (await execute(port, 'select 1')).length === 1,
       ...user,

@@ -7,14 +7,19 @@ import { monotonicMs } from '@nest-cluster/core/engine';
 import type { Database } from '../client/database.js';
 import type { EntryTable, Written } from './entry-table.js';
 
-/** Commits are slow if each of the last ones has waited for so many milliseconds, and for longer than the further statement takes. */
+/**
+ * A commit is slow if it waits for so many milliseconds, and for longer than the further statement takes. A node changes its way after so
+ * many commits in a row, because a busy machine makes single ones slow, and one that joins the wait of another node ends early.
+ */
 const SLOW = { commits: 3, ms: 5 };
 /** The shortest round trip counts for so much more with each statement, because the server may have moved. */
 const DRIFT = 1.01;
 
 export class LockCommits {
   private roundTripMs = Infinity;
-  private slowCommits = 0;
+  private isSlow = false;
+  /** The number of the last commits that contradict `isSlow`. */
+  private contrary = 0;
 
   constructor(
     private readonly table: EntryTable,
@@ -25,8 +30,7 @@ export class LockCommits {
   async write(writes: readonly StoreEngineWrite[]): Promise<Written> {
     const { table, database } = this;
     const isDurable = writes.some(({ mayBeLost }) => !mayBeLost);
-    if (!isDurable || this.slowCommits < SLOW.commits || !database.withSession)
-      return this.commit(writes, isDurable);
+    if (!isDurable || !this.isSlow || !database.withSession) return this.commit(writes, isDurable);
     // A session ends with a crash, so the second statement cannot reach a server that has lost the first. A pooler could lead it there.
     return database.withSession(async (session) => {
       const written = await this.commit(writes, session.isPooled, session);
@@ -44,7 +48,10 @@ export class LockCommits {
   noteStatement(since: number, hasWaitedForDisk = false): void {
     const ms = monotonicMs() - since;
     this.roundTripMs = Math.min(ms, this.roundTripMs * DRIFT);
-    if (hasWaitedForDisk) this.slowCommits = ms > 2 * this.roundTripMs + SLOW.ms ? this.slowCommits + 1 : 0;
+    if (!hasWaitedForDisk) return;
+    const wasSlow = ms > 2 * this.roundTripMs + SLOW.ms;
+    this.contrary = wasSlow === this.isSlow ? 0 : this.contrary + 1;
+    if (this.contrary === SLOW.commits) [this.isSlow, this.contrary] = [wasSlow, 0];
   }
 
   private async commit(
