@@ -19,6 +19,7 @@ import type {
   StoreStatus,
   StoreEffect,
 } from '@nest-cluster/protocol';
+import type { StoreEngineHead } from './store-engine.js';
 import type { Durations } from './durations.js';
 import type { StoreEngineMemory } from './store-engine.js';
 import type { DialFailure, RejectReason, TransportCounters } from './transport.js';
@@ -207,9 +208,9 @@ export interface StorePeers {
   /** This node deletes the expired entries that their writers have left. */
   isCleaner(): boolean;
   /** Answers the `awaitCopies` of other nodes with this function. */
-  serve(catchUp: () => Promise<void>): void;
-  /** Resolves when each member that is up has all earlier writes. Rejects with `CLUSTER_QUORUM_UNAVAILABLE`. */
-  awaitCopies(): Promise<void>;
+  serve(catchUp: (reached?: StoreEngineHead) => Promise<void> | undefined): void;
+  /** Resolves when each member that is up has all earlier writes, which `reached` covers. Rejects with `CLUSTER_QUORUM_UNAVAILABLE`. */
+  awaitCopies(reached?: StoreEngineHead): Promise<void>;
 }
 
 /** Callbacks of a store, in the order of events. */

@@ -27,6 +27,7 @@ import { Lock, NO_LOCK } from './lock.js';
 import { holdObservable } from '../application-call.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { WithDurations } from '../../ports/duration-options.js';
+import { CombinedRequests } from '../store/engine/combined-requests.js';
 
 export type { LockOptions };
 
@@ -67,6 +68,10 @@ const RELEASE_MS = 1_000;
  */
 @Injectable()
 export class ClusterLocks {
+  /** Simultaneous calls share a listing. */
+  private readonly listings = new CombinedRequests<void, readonly ListedRegister[]>(async () => [
+    ...(await this.decisions.registers.listAll('lock')),
+  ]);
   /** All calls whose leases have not ended. The discarded tables of a `Set` would keep them alive until a full garbage collection. */
   private readonly slots: (LockClaim | undefined)[] = [];
   private readonly freeSlots: number[] = [];
@@ -217,7 +222,7 @@ export class ClusterLocks {
 
   /** @internal Like `listAll`, for a walk over several turns. */
   async fetchAll(): Promise<Iterable<LockStatus>> {
-    return statusesOf(await this.decisions.registers.listAll('lock'));
+    return statusesOf(await this.listings.request());
   }
 
   /** The held locks that this node knows: in a mesh all, and with the option `engine` those that it holds or waits for. */

@@ -224,8 +224,8 @@ export class ClusterStore extends ReadableStore {
   }
 
   /**
-   * Replaces the value by the result of the function, which gets the current one; undefined without an entry. Repeats this if
-   * another node was faster, up to 100 times. Resolves with the new value. Rejects like a conditional `set`. Simultaneous updates of
+   * Replaces the value by the result of the function, which gets the latest known one; undefined without an entry. Repeats this if
+   * that was outdated, up to 100 times. Resolves with the new value. Rejects like a conditional `set`. Simultaneous updates of
    * this node to one key share one write. The entry keeps its expiry, unless you pass `ttl` or `keepTtl: false`. A function that returns
    * nothing leaves a missing key missing, and is refused with `CLUSTER_VALUE_INVALID` for an existing one.
    *

@@ -1,6 +1,7 @@
 /** What the copy of an engine's entries needs to know of the other nodes. */
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority, ClusterError, isObserver, isUp, type NodeInfo } from '@nest-cluster/protocol';
+import type { StoreEngineHead } from '../../../ports/store-engine.js';
 import type { StorePeers } from '../../../ports/store-provider.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import type { ClusterBus } from '../../bus/cluster-bus.js';
@@ -9,13 +10,20 @@ import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { OWN_BUS, RESOLVED_OPTIONS } from '../../tokens.js';
 import { CombinedRequests } from './combined-requests.js';
 
+/** The body may be the revision and the era of the sender's copy. A node that has reached them need not ask the engine. */
 const CATCH_UP = 'nest-cluster:store-catch-up';
 
 @Injectable()
 export class MirrorPeers implements StorePeers {
-  private readonly confirmations = new CombinedRequests<void, unknown>(() =>
-    Promise.all(this.others.filter((node) => !isObserver(node)).map((node) => this.askToCatchUp(node))),
-  );
+  private readonly confirmations = new CombinedRequests<StoreEngineHead | undefined, unknown>((heads) => {
+    const last = heads.at(-1);
+    const isCovered = (head: StoreEngineHead | undefined): boolean =>
+      head !== undefined && head.era === last?.era && head.revision <= (last?.revision ?? 0);
+    const reached = last && heads.every(isCovered) ? [last.revision, last.era] : undefined;
+    return Promise.all(
+      this.others.filter((node) => !isObserver(node)).map((node) => this.askToCatchUp(node, reached)),
+    );
+  });
   private isServing = false;
 
   constructor(
@@ -32,21 +40,22 @@ export class MirrorPeers implements StorePeers {
     );
   }
 
-  serve(catchUp: () => Promise<void>): void {
+  serve(catchUp: (reached?: StoreEngineHead) => Promise<void> | undefined): void {
     if (this.isServing) return;
     this.isServing = true;
     const ignore = (): void => undefined;
     this.bus.handlers.add({
       topic: CATCH_UP,
       concurrency: 1,
-      handle: catchUp,
+      handle: ({ body }) =>
+        catchUp(Array.isArray(body) ? { revision: Number(body[0]), era: String(body[1]) } : undefined),
       failed: ignore,
       overflowed: ignore,
     });
   }
 
-  async awaitCopies(): Promise<void> {
-    await this.confirmations.request();
+  async awaitCopies(reached?: StoreEngineHead): Promise<void> {
+    await this.confirmations.request(reached);
   }
 
   private get others(): readonly NodeInfo[] {
@@ -56,9 +65,9 @@ export class MirrorPeers implements StorePeers {
       .map(({ node }) => node);
   }
 
-  private async askToCatchUp({ name, incarnation }: NodeInfo): Promise<void> {
+  private async askToCatchUp({ name, incarnation }: NodeInfo, reached: unknown): Promise<void> {
     try {
-      await this.bus.request(name, CATCH_UP, undefined, { timeoutMs: this.options.store.writeTimeoutMs });
+      await this.bus.request(name, CATCH_UP, reached, { timeoutMs: this.options.store.writeTimeoutMs });
     } catch (cause) {
       if (!this.others.some((node) => node.incarnation === incarnation)) return;
       throw new ClusterError(

@@ -41,8 +41,8 @@ import { UpdateTurns } from './update-turns.js';
 import { TextLogger } from '../../text-logger.js';
 import { inBatches, inSlices } from '../../../ports/in-slices.js';
 
-/** Number of keys that `clear` deletes at the same time. */
-const CLEARED_AT_ONCE = 64;
+/** Number of keys that `clear` deletes at the same time: a whole batch, if that leaves most of `writesMax` to other calls. */
+const CLEARED_AT_ONCE = { min: 64, max: 256 };
 /** Minimum interval of log lines about unreadable entries, in milliseconds. All entries may be so. */
 const UNREADABLE_LOG_MS = 60_000;
 /** Number of keys whose last read is remembered. */
@@ -163,7 +163,7 @@ export class MirrorStore implements StoreProvider {
       this.runtime,
     );
     this.running = { self, listener, mirror, feed, turns: this.turns, engine: this.engine };
-    listener.peers?.serve(() => this.catchUp());
+    listener.peers?.serve((reached) => (reached && this.hasReached(reached) ? undefined : this.catchUp()));
   }
 
   async stop(): Promise<void> {
@@ -226,7 +226,9 @@ export class MirrorStore implements StoreProvider {
   async clear(ack: AckLevel): Promise<void> {
     const keys: string[] = [];
     await inSlices(this.entries(), this.runtime, ([key]) => outlastsClear(key) || keys.push(key));
-    await inBatches(keys, CLEARED_AT_ONCE, this.runtime, (key) => this.delete(key, 'quorum'));
+    const { min, max } = CLEARED_AT_ONCE;
+    const size = Math.min(Math.max(min, this.settings.writesMax >> 2), max);
+    await inBatches(keys, size, this.runtime, (key) => this.delete(key, 'quorum'));
     if (ack === 'all') await this.awaitCopies();
   }
 
@@ -443,7 +445,10 @@ export class MirrorStore implements StoreProvider {
   }
 
   private async awaitCopies(): Promise<void> {
-    await this.running?.listener.peers?.awaitCopies();
+    const { era, revision, running } = this;
+    // Without an era, a revision may stand for other writes on another node.
+    const isKnown = era !== undefined && revision !== undefined && revision === running?.mirror.revision;
+    await running?.listener.peers?.awaitCopies(isKnown ? { revision, era } : undefined);
   }
 
   private logUnreadable(value: UnreadableValue): void {
