@@ -20,12 +20,12 @@ const SETTLE_MS = 15;
  */
 export async function costsOf(
   systems,
-  { quick, profile, settleMs = SETTLE_MS, warmUpRounds = WARM_UP_ROUNDS, prepare },
+  { quick, profile, settleMs = SETTLE_MS, warmUpRounds = WARM_UP_ROUNDS, windows = quick ? 3 : 5, prepare },
   work,
 ) {
   const results = systems.map(() => []);
   let printProfiles;
-  for (let round = -warmUpRounds; round < (quick ? 3 : 5) * WINDOW_ROUNDS; round++)
+  for (let round = -warmUpRounds; round < windows * WINDOW_ROUNDS; round++)
     for (const [index, system] of systems.entries()) {
       if (profile && round === 0) printProfiles ??= await startProfiles(systems.slice(1));
       if (prepare) await prepare(system).then(() => pause(SETTLE_MS));

@@ -99,7 +99,8 @@ async function measureCall(systems, backend, { call, what, plain, loads, settleM
     const method = {
       ...options,
       settleMs,
-      warmUpRounds: at === 0 && !settleMs ? 6 : 1,
+      warmUpRounds: at === 0 && !settleMs ? (options.quick ? 2 : 6) : 1,
+      windows: options.quick ? 1 : 3,
       prepare: ask('prepare'),
     };
     line.loads[name] = cellsOf(line.title, await costsOf(systems, method, ask('call')));

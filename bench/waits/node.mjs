@@ -33,14 +33,14 @@ const caches = CacheModule.registerAsync({
 const root = { module: class App {}, imports: [core.ClusterModule.forRoot(), caches], providers: [Work] };
 const app = await NestFactory.createApplicationContext(root, { logger: ['error'] });
 const [cluster, leadership, store, locks, limiter, bus, crons] = [
-  '',
-  'Leadership',
-  'Store',
-  'Locks',
-  'RateLimiter',
-  'Bus',
-  'Crons',
-].map((name) => app.get(core[`Cluster${name}`]));
+  core.Cluster,
+  core.ClusterLeadership,
+  core.ClusterStore,
+  core.ClusterLocks,
+  core.ClusterRateLimiter,
+  core.ClusterBus,
+  core.ClusterCrons,
+].map((type) => app.get(type));
 const [work, cache] = [app.get(Work), app.get(CACHE_MANAGER)];
 const throttler = new ClusterThrottlerStorage(store, cluster);
 bus.handle('echo', ({ body }) => body);
@@ -81,7 +81,7 @@ const calls = {
   pauseRate: (key) => limiter.pause(key, HOUR_MS).then(() => limiter.reset(key)),
   request: (_, value) => bus.request(other, 'echo', value),
   ask: (_, value) => bus.ask('echo', value),
-  stream: (_, value) => Array.fromAsync(bus.stream(other, 'parts', value)),
+  stream: (_, value) => Array.fromAsync(bus.stream(other, 'parts', value, { timeoutMs: 60_000 })),
   forward: (_, value) => work.echo(value),
   schedule: {
     usesUp: true,

@@ -17,6 +17,11 @@ import {
 
 await NestFactory.createApplicationContext({ module: class App {} }, { logger: ['error'] });
 const pool = new pg.Pool({ connectionString: process.env.BENCH_SERVER, idleTimeoutMillis: 0 });
+// Graphile Worker warns of a pool without these listeners.
+const fail = (error) => {
+  throw error;
+};
+pool.on('error', fail).on('connect', (client) => client.on('error', fail));
 await pool.query(`create table if not exists plain (key text primary key, value text, revision int default 0, expires timestamptz);
   create table if not exists leases (key text primary key, owner text, until timestamptz)`);
 await (await pool.connect()).query('listen plain');

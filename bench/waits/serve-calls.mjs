@@ -43,7 +43,7 @@ export function serveCalls(calls, acts, hello) {
 export const forEach = (call) => (keys, value) => Promise.all(keys.map((key) => call(key, value)));
 
 /** `afterWrite` resolves when a write is as safe as ours. */
-export function sessionCalls(store, afterWrite = () => undefined) {
+export function sessionCalls(store, afterWrite = async () => undefined) {
   const [get, set, destroy] = ['get', 'set', 'destroy'].map((name) => promisify(store[name]).bind(store));
   const save = async (sessionID, value) => {
     const stored = await get(sessionID);
