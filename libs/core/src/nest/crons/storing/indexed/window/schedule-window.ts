@@ -160,6 +160,9 @@ export class ScheduleWindow {
       if (held.find(row.id) || !this.mayBegin(held.handler)) return false;
       if (!waiting.admits(dueAt) && !waiting.hasSlotFor(dueAt, demand())) return false;
       held.put('waiting', row);
+      // An earlier schedule may have woken nobody. The read for it rests, so that the claim comes first.
+      this.restsUntil = this.holdings.mono() + REST_MS.read;
+      this.readSoon(handler, 0);
       return true;
     });
   }
