@@ -1,7 +1,6 @@
 // What all processes of this benchmark share: how they make calls, and the calls that are the same for each system.
 import { once } from 'node:events';
 import { Agent, createServer, request } from 'node:http';
-import { promisify } from 'node:util';
 import { callLoad, serve } from '../load.mjs';
 
 /** More than a burst has calls, so that no two of them meet. */
@@ -44,7 +43,13 @@ export const forEach = (call) => (keys, value) => Promise.all(keys.map((key) => 
 
 /** `afterWrite` resolves when a write is as safe as ours. */
 export function sessionCalls(store, afterWrite = async () => undefined) {
-  const [get, set, destroy] = ['get', 'set', 'destroy'].map((name) => promisify(store[name]).bind(store));
+  const [get, set, destroy] = ['get', 'set', 'destroy'].map(
+    (name) =>
+      (...args) =>
+        new Promise((resolve, reject) =>
+          store[name](...args, (error, result) => (error ? reject(error) : resolve(result))),
+        ),
+  );
   const save = async (sessionID, value) => {
     const stored = await get(sessionID);
     const session = stored
