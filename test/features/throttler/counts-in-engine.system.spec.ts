@@ -5,8 +5,15 @@ import { Cluster, type ClusterEngine, type ClusterOptions, type EngineCounts } f
 import { seededRandom } from '@nest-cluster/protocol';
 import type { TestNode } from '@nest-cluster/testing';
 import { ClusterThrottlerStorage } from '@nest-cluster/throttler';
-import { decide, type Answer, type Count, type Limits } from '../../../libs/throttler/src/count.js';
-import { answersIn, countOf, stepOf } from '../../../libs/throttler/src/stored-count.js';
+import {
+  answersIn,
+  countOf,
+  decide,
+  stepOf,
+  type Answer,
+  type Count,
+  type Limits,
+} from '@nest-cluster/throttler/internal';
 import { documented } from '../../integration/engines/documented.js';
 import { signalOf } from '../../integration/engines/engine-parts.js';
 import { ENGINES, type EngineServer } from '../../integration/engines/engines.js';
