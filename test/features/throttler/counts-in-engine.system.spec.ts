@@ -229,10 +229,11 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter(({ name 
       for (let client = 0; client < 100; client++) await add(client, client === 0 ? HOUR_MS : 1);
       await until('one is left', async () => {
         while (await counts.sweep(signal, Date.now()));
+        // A measurement leaves out the rows that have ended since the sweep.
+        if (name === 'PostgreSQL')
+          expect(await execute(server.port, 'select key from nest_cluster_records')).toHaveLength(1);
         return (await counts.measure(signal)) < 600;
       });
-      if (name === 'PostgreSQL')
-        expect(await execute(server.port, 'select key from nest_cluster_records')).toHaveLength(1);
       expect(await add(0, HOUR_MS)).toMatch(/^1 1 /);
     });
 
