@@ -54,6 +54,8 @@ import { VotersController } from './nodes/voters.controller.js';
 import { LoadHistory } from './load/load-history.js';
 import { Viewpoint } from './peers/viewpoint.js';
 import { decorateController } from './routing/decorate-controller.js';
+import { CallReader, OPERATIONS } from './routing/call-reader.js';
+import { listHandlers } from './openapi/operation.js';
 
 /** Options from a factory. `path` and other settings of routes must be given directly. */
 export interface ManagementAsyncOptions extends ManagementRoutes {
@@ -142,6 +144,8 @@ function managementModule(
         provide: DESCRIBED,
         useFactory: () => describeCalls(controllers, flagOption('swagger', routes.swagger, true)),
       },
+      { provide: OPERATIONS, useValue: controllers.flatMap(listHandlers).flatMap(([, call]) => call ?? []) },
+      CallReader,
       AccessGuard,
       RequestGuard,
       FailedLogins,

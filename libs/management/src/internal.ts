@@ -1,21 +1,3 @@
 /** @internal The bodies of the REST API, for the dashboard and the tests. Clients take them from the OpenAPI document. */
-export type { ProblemBody, ProblemCode } from './http/problem.js';
-export type { ClusterResponse, NodeResponse } from './nodes/cluster-report.js';
-export type { CommandResponse, NodeDetailResponse } from './nodes/nodes.controller.js';
-export type { LinkTraffic, NodeReport } from './nodes/node-report.js';
-export type { GroupResponse, GroupsResponse } from './groups/groups.controller.js';
-export type { CronResponse } from './crons/crons.controller.js';
-export type { ElectionsResponse } from './nodes/elections.controller.js';
-export type { LocksResponse } from './locks/locks.controller.js';
-export type { HistoryResponse } from './events/history.controller.js';
-export type { LoadResponse } from './load/load-readings.js';
-export type { PartitionReport, PartitionResponse } from './store/partition-reports.js';
-export type { KeyPage } from './paging/key-page.js';
-export type { ImportResponse } from './store/backup.controller.js';
-export type { EntryResponse } from './store/keys.controller.js';
-export type { DifferenceResponse, SideDifference } from './store/partitions.controller.js';
-export type { ScheduleCountsResponse } from './crons/schedule-census.js';
-export type { SchedulesResponse } from './crons/schedules.controller.js';
-export type { LoadHistoryResponse } from './load/load-history.js';
-export type { LoadPoint } from './load/load-series.js';
-export type { RunCountsResponse, RunsResponse } from './crons/runs.controller.js';
+export type { ProblemCode } from './http/problem.js';
+export type * from './openapi/response-types.js';

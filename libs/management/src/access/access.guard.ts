@@ -22,7 +22,7 @@ import {
   type ResolvedManagement,
 } from '../management-options.js';
 import { FailedLogins } from './failed-logins.js';
-import { OPEN_TO, type OpenTo } from './open-to.decorator.js';
+import { OPERATION, type Operation } from '../openapi/operation.js';
 import { bearerOf, ownTokenOf } from '../token.js';
 import { GuessLimit, WAIT_MS_MAX } from './guess-limit.js';
 import { NODE_RUNTIME } from '@nest-cluster/core/internal';
@@ -52,7 +52,7 @@ export class AccessGuard implements CanActivate, OnModuleInit {
     const [request, response] = [http.getRequest<HttpRequest>(), http.getResponse<HttpResponse>()];
     harden(response);
     setAccess(request, 'none');
-    const openTo = this.reflector.get<OpenTo | undefined>(OPEN_TO, context.getHandler());
+    const openTo = this.reflector.get<Operation | undefined>(OPERATION, context.getHandler())?.openTo;
     if (openTo === 'everybody') return true;
     const access = await this.checkToken(request, openTo);
     setAccess(request, access);
@@ -70,7 +70,7 @@ export class AccessGuard implements CanActivate, OnModuleInit {
     return true;
   }
 
-  private async checkToken(request: HttpRequest, openTo: OpenTo | undefined): Promise<Access> {
+  private async checkToken(request: HttpRequest, openTo: Operation['openTo']): Promise<Access> {
     const { token, readOnlyToken } = this.management;
     if (token === undefined) return 'full';
     const isLink = openTo === 'link';

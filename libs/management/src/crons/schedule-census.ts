@@ -1,21 +1,9 @@
 /** Counts the schedules in each state. No index knows these states, so the work has a bound, however many pages are open. */
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import { findCronState, type Runtime } from '@nest-cluster/core/internal';
-import type { CronResponse } from './crons.controller.js';
 import { weighSchedule, type ScheduleSource } from './schedule-previews.js';
 import { SCANNED_AT_ONCE, SCANNED_MAX } from './schedule-search.js';
-
-/** Response to `GET /cluster/schedules/counts`. */
-export interface ScheduleCountsResponse {
-  /** Number of schedules. */
-  readonly total: number;
-  /** Their number in each state. */
-  readonly states: Readonly<Record<CronResponse['state'], number>>;
-  /** The same numbers for each handler of which a schedule was counted. */
-  readonly handlers: readonly { readonly name: string; readonly states: ScheduleCountsResponse['states'] }[];
-  /** There are too many to look at each, so the numbers in `states` are lower bounds. */
-  readonly isPartial: boolean;
-}
+import type { ScheduleCountsResponse } from '../openapi/response-types.js';
 
 /** The count of more schedules than this is used again, for one millisecond per schedule that it has read. */
 const FRESH_MAX = 1_000;

@@ -1,38 +1,22 @@
 /** Schedules that were made at run time. */
-import { Get, Inject, Post, Req, Res } from '@nestjs/common';
-import { ClusterCrons, type CronStatus, type ScheduleHandlerStatus } from '@nest-cluster/core';
+import { Inject } from '@nestjs/common';
+import { ClusterCrons, type CronStatus } from '@nest-cluster/core';
 import { findCronState, JobStatus, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
-import { OpenTo } from '../access/open-to.decorator.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { flagOf, nameOf, oneOf, pageOf, parameter } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { notFound } from '../http/problem.js';
-import { JOB_STATES, KEYS_PER_PAGE_MAX } from '../limits.js';
-import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
-import { Operation } from '../openapi/operation.js';
-import { scheduleOperations } from '../openapi/operations.js';
+import { KEYS_PER_PAGE_MAX } from '../limits.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { scheduleOperations as calls } from '../openapi/operations.js';
 import { encodeCursor } from '../paging/key-page.js';
-import { actionOf, responseOf, type CronResponse } from './crons.controller.js';
+import { responseOf } from './crons.controller.js';
 import { ScheduleCensus } from './schedule-census.js';
 import { abridgeData, createScheduleSource, previewOf, type ScheduleSource } from './schedule-previews.js';
 import { findSchedules, type FoundSchedules, type ScheduleSearch } from './schedule-search.js';
 import { AuditLog } from '../access/audit-log.js';
 import { maySeeValues } from '../http/request-access.js';
+import { pageOf } from '../openapi/page-parameters.js';
 
-/** Response to `GET /cluster/schedules`. */
-export interface SchedulesResponse {
-  /** All handlers, with the numbers of their schedules. */
-  readonly handlers: readonly ScheduleHandlerStatus[];
-  /** Schedules of this page, sorted. `name` is `handler/name`, and `data` a short text for people. */
-  readonly schedules: readonly (CronResponse & {
-    readonly at: number | null;
-    readonly data: string | null;
-  })[];
-  /** Cursor of the next page; null on the last one. */
-  readonly cursor: string | null;
-}
-
-@ManagementController('schedules')
+@ManagementController()
 export class SchedulesController {
   private readonly source: ScheduleSource;
   private readonly census: ScheduleCensus;
@@ -40,7 +24,6 @@ export class SchedulesController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterCrons) private readonly crons: ClusterCrons,
-    @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(JobStatus) private readonly status: JobStatus,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
@@ -48,38 +31,33 @@ export class SchedulesController {
     this.census = new ScheduleCensus(this.source, runtime);
   }
 
-  @Get()
-  @OpenTo('readers')
-  @Operation(scheduleOperations.list)
-  async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const search = searchOf(request);
-    const found = await (flagOf(request, 'due') ? this.findDue(search) : findSchedules(this.source, search));
+  @Route(calls.list)
+  async list({ request, query }: Input<typeof calls.list>): Promise<Answer<typeof calls.list>> {
+    const search = searchOf(query);
+    const found = await (query.due ? this.findDue(search) : findSchedules(this.source, search));
     const schedules = found.schedules.map((status) => ({
       ...responseOf(status, request),
       at: status.at,
       data: maySeeValues(request) ? previewOf(status.data) : null,
     }));
     const cursor = found.last === undefined ? null : encodeCursor(found.last);
-    answer(response, 200, { handlers: this.crons.handlers(), schedules, cursor } satisfies SchedulesResponse);
+    return { handlers: this.crons.handlers(), schedules, cursor };
   }
 
-  @Get('counts')
-  @OpenTo('readers')
-  @Operation(scheduleOperations.count)
-  async count(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+  @Route(calls.count)
+  async count({ query }: Input<typeof calls.count>): Promise<Answer<typeof calls.count>> {
     await this.status.awaitCopy();
-    answer(response, 200, await this.census.countSchedules(parameter(request, 'handler')));
+    return this.census.countSchedules(query.handler);
   }
 
-  @Post(':name/:action')
-  @Operation(scheduleOperations.act)
-  async act(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const action = actionOf(request);
-    const id = nameOf(request, this.management.path, 'schedules', action);
+  @Route(calls.act)
+  async act({ request, path }: Input<typeof calls.act>): Promise<Answer<typeof calls.act>> {
+    const { action } = path;
+    const id = path.name;
     await this.audit.recordAction(request, { action: `schedule.${action}`, target: id }, () =>
       this.changeSchedule(id, action),
     );
-    answer(response, 202, { job: id, accepted: action });
+    return { job: id, accepted: action };
   }
 
   /** There is one page, because the head of a queue changes all the time. */
@@ -103,7 +81,7 @@ export class SchedulesController {
     return { schedules: schedules.slice(0, limit), last: undefined };
   }
 
-  private async changeSchedule(id: string, action: ReturnType<typeof actionOf>): Promise<void> {
+  private async changeSchedule(id: string, action: Input<typeof calls.act>['path']['action']): Promise<void> {
     const [handler = '', ...name] = id.split('/');
     const result = await this.crons[action](handler, name.join('/')).catch(
       (error: { readonly code?: unknown }) => {
@@ -116,17 +94,17 @@ export class SchedulesController {
   }
 }
 
-function searchOf(request: HttpRequest): ScheduleSearch {
-  const state = oneOf(request, 'state', JOB_STATES);
-  const search = parameter(request, 'search')?.toLowerCase() ?? '';
-  const withPaused = state === 'failed' && flagOf(request, 'withPaused') === true;
+function searchOf(query: Input<typeof calls.list>['query']): ScheduleSearch {
+  const { state } = query;
+  const search = query.search?.toLowerCase() ?? '';
+  const withPaused = state === 'failed' && query.withPaused === true;
   const matches = (each: CronStatus): boolean =>
     each.id.toLowerCase().includes(search) &&
     (!state || findCronState(each) === state || (withPaused && each.isPaused && each.failures > 0));
   return {
-    ...pageOf(request),
-    handler: parameter(request, 'handler'),
-    failing: oneOf(request, 'failing', ['true', 'false']) === 'true',
+    ...pageOf(query),
+    handler: query.handler,
+    failing: query.failing ?? false,
     matches: state || search ? matches : undefined,
   };
 }

@@ -1,33 +1,21 @@
-import { Get, Inject, Req, Res } from '@nestjs/common';
-import { OpenTo } from '../access/open-to.decorator.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
+import { Inject } from '@nestjs/common';
 import { ManagementController } from '../routing/management-controller.decorator.js';
-import { Operation } from '../openapi/operation.js';
-import { eventOperations } from '../openapi/operations.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { eventOperations as calls } from '../openapi/operations.js';
 import { EventHistory } from './event-history.js';
-import type { EventData } from './event-record.js';
 import { Viewpoint, type ViewReader } from '../peers/viewpoint.js';
+import type { HistoryResponse } from '../openapi/response-types.js';
 
-/** Response to `GET /cluster/history`. */
-export interface HistoryResponse {
-  /** Wall clock from which the events are complete, in milliseconds since 1970. */
-  readonly since: number;
-  /** The last events about the cluster, oldest first, with the same fields as in the event stream. */
-  readonly events: readonly EventData[];
-}
-
-@ManagementController('history')
+@ManagementController()
 export class HistoryController {
-  private readonly readHistory: ViewReader;
+  private readonly readHistory: ViewReader<HistoryResponse>;
 
   constructor(@Inject(EventHistory) history: EventHistory, @Inject(Viewpoint) viewpoint: Viewpoint) {
     this.readHistory = viewpoint.shareView('history', (): HistoryResponse => history.list());
   }
 
-  @Get()
-  @OpenTo('readers')
-  @Operation(eventOperations.history)
-  async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    answer(response, 200, await this.readHistory(request));
+  @Route(calls.history)
+  async list({ request }: Input<typeof calls.history>): Promise<Answer<typeof calls.history>> {
+    return this.readHistory(request);
   }
 }

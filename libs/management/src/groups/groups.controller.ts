@@ -1,61 +1,22 @@
 /** Groups and their members on all live nodes. */
-import { Get, Inject, Req, Res } from '@nestjs/common';
+import { Inject } from '@nestjs/common';
 import { ClusterBus, type GroupMember } from '@nest-cluster/core';
-import { OpenTo } from '../access/open-to.decorator.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { pageOf, pathEnd } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { notFound } from '../http/problem.js';
-import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
-import { Operation } from '../openapi/operation.js';
-import { groupOperations } from '../openapi/operations.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { groupOperations as calls } from '../openapi/operations.js';
 import { ListPages } from '../paging/list-pages.js';
 import { plainValue } from '../http/plain-value.js';
 import { runtimeOf } from '@nest-cluster/core/internal';
 import { maySeeValues } from '../http/request-access.js';
+import { pageOf } from '../openapi/page-parameters.js';
 
-/** Response to `GET /cluster/groups`. */
-export interface GroupsResponse {
-  /** Groups of this page, sorted by name. */
-  readonly groups: readonly {
-    readonly group: string;
-    /** Number of members. */
-    readonly size: number;
-    /** Names of the members' nodes. */
-    readonly nodes: readonly string[];
-  }[];
-  /** Cursor of the next page; null on the last one. */
-  readonly cursor: string | null;
-  /** Number of groups with the prefix. */
-  readonly total: number;
-}
-
-/** Response to `GET /cluster/groups/:group`. */
-export interface GroupResponse {
-  /** Its name. */
-  readonly group: string;
-  /** Members of this page, sorted by id. */
-  readonly members: readonly {
-    readonly id: string;
-    readonly node: string;
-    /** Metadata from `join`, as JSON; null for the read-only token. */
-    readonly metadata: unknown;
-  }[];
-  /** Cursor of the next page; null on the last one. */
-  readonly cursor: string | null;
-  /** Number of members. */
-  readonly total: number;
-}
-
-@ManagementController('groups')
+@ManagementController()
 export class GroupsController {
   private readonly groups: ListPages<string>;
   private readonly members: ListPages<GroupMember>;
 
-  constructor(
-    @Inject(ClusterBus) private readonly bus: ClusterBus,
-    @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
-  ) {
+  constructor(@Inject(ClusterBus) private readonly bus: ClusterBus) {
     this.groups = new ListPages(runtimeOf(bus), () => bus.groups(), String);
     this.members = new ListPages(
       runtimeOf(bus),
@@ -64,25 +25,21 @@ export class GroupsController {
     );
   }
 
-  @Get()
-  @OpenTo('readers')
-  @Operation(groupOperations.list)
-  async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const { prefix, limit, after } = pageOf(request);
+  @Route(calls.list)
+  async list({ query }: Input<typeof calls.list>): Promise<Answer<typeof calls.list>> {
+    const { prefix, limit, after } = pageOf(query);
     const { keys, cursor, total } = await this.groups.page(prefix, limit, after);
     const groups = keys.map((group) => {
       const members = this.bus.members(group);
       return { group, size: members.length, nodes: [...new Set(members.map(({ node }) => node))].sort() };
     });
-    answer(response, 200, { groups, cursor, total } satisfies GroupsResponse);
+    return { groups, cursor, total };
   }
 
-  @Get('*group')
-  @OpenTo('readers')
-  @Operation(groupOperations.show)
-  async show(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const group = pathEnd(request, this.management.path, 'groups', 'group');
-    const { limit, after } = pageOf(request);
+  @Route(calls.show)
+  async show({ request, path, query }: Input<typeof calls.show>): Promise<Answer<typeof calls.show>> {
+    const { group } = path;
+    const { limit, after } = pageOf(query);
     const { keys, cursor, total, known } = await this.members.page('', limit, after, group);
     if (known.size === 0) throw notFound(`the group ${JSON.stringify(group)} has no members`);
     const members = keys.flatMap((id) => {
@@ -93,6 +50,6 @@ export class GroupsController {
         metadata: maySeeValues(request) ? (plainValue(member.metadata).value ?? null) : null,
       };
     });
-    answer(response, 200, { group, members, cursor, total } satisfies GroupResponse);
+    return { group, members, cursor, total };
   }
 }

@@ -1,98 +1,26 @@
 /** Validates input before a call has any effect. Errors name the invalid part. */
 import { incomingOf, addressOf, pathOf, type HttpRequest } from './http.js';
-import { KEYS_PER_PAGE, KEYS_PER_PAGE_MAX } from '../limits.js';
-import { decodeCursor } from '../paging/key-page.js';
-import { badRequest, methodNotAllowed, noSuchCall, type Problem } from './problem.js';
-import { choiceOf } from '@nest-cluster/core/internal';
-
-/**
- * The decoded rest of the path after `/<path>/<kind>/`. A key or group may contain slashes, dots and percent
- * signs.
- */
-export function pathEnd(request: HttpRequest, path: string, kind: string, what: string): string {
-  const end = decoded(behind(request, `/${path}/${kind}/`), what);
-  if (end === '') throw badRequest(`a ${what} is missing`);
-  return end;
-}
-
-/** The requested page of a list. */
-export function pageOf(request: HttpRequest): { prefix: string; limit: number; after: string | undefined } {
-  const limit = wholeNumber(request, 'limit', 1, KEYS_PER_PAGE_MAX) ?? KEYS_PER_PAGE;
-  const cursor = parameter(request, 'cursor');
-  const after = cursor === undefined ? undefined : decodeCursor(cursor);
-  if (cursor !== undefined && after === undefined) throw badRequest('cursor must be one that a page gave');
-  return { prefix: parameter(request, 'prefix') ?? '', limit, after };
-}
+import { badRequest } from './problem.js';
+import type { Parameter } from '../openapi/operation.js';
 
 /** Rejects an address with an empty key. Express would treat it like the address without the last slash. */
 export function assertNoEmptyKey(request: HttpRequest): void {
   if (pathOf(request).endsWith('/')) throw badRequest('a key is missing');
 }
 
-/** The methods of each path with calls. Paths are relative to the management path. */
-const METHODS: readonly (readonly [RegExp, string])[] = [
-  [/^$/, 'GET, HEAD, PUT'],
-  [/^import$/, 'GET, HEAD, POST'],
-  [
-    /^(events|export|history|load(\/history)?|ui|nodes|groups(\/.+)?|locks|losses|elections|crons|schedules(\/counts)?|runs\/counts|leader\/readiness|partitions(\/dropped|\/[^/]+\/(diff|changes))?)$/,
-    'GET, HEAD',
-  ],
-  [/^(keys|leader|runs|nodes\/[^/]+)$/, 'GET, HEAD, DELETE'],
-  [/^keys\/.+$/, 'GET, HEAD, PUT, DELETE'],
-  [/^locks\/.+$/, 'DELETE'],
-  [/^elections\/[^/]+$/, 'DELETE'],
-  [
-    /^(recover|nodes\/[^/]+\/join|partitions\/[^/]+\/resolve|(crons|schedules)\/[^/]+\/(run|pause|resume|cancel)|handlers\/[^/]+\/(pause|resume))$/,
-    'POST',
-  ],
-];
-
-/** The error for a request that no handler answers. `path`: the management path. */
-export function noCallAt(request: HttpRequest, path: string): Problem {
-  const rest = behind(request, `/${path}/`).replace(/\/$/, '');
-  const { method = '' } = incomingOf(request);
-  const allowed = METHODS.find(([known]) => known.test(rest))?.[1];
-  return allowed === undefined ? noSuchCall() : methodNotAllowed(method, allowed);
-}
-
-/** The decoded part of the path between `/<path>/<kind>/` and the action. */
-export function nameOf(request: HttpRequest, path: string, kind: string, action?: string): string {
-  const rest = behind(request, `/${path}/${kind}/`).replace(/\/$/, '');
-  const end = action === undefined ? '' : `/${action}`;
-  const name = rest.slice(0, rest.length - end.length);
-  if (!rest.endsWith(end) || name === '' || name.includes('/')) throw noCallAt(request, path);
-  return decoded(name, 'name');
-}
-
-export function oneOf<const Choice extends string>(
-  request: HttpRequest,
-  name: string,
-  choices: readonly Choice[],
-): Choice | undefined {
+/** A parameter of the query, with the type that is declared for it. */
+export function readParameter(request: HttpRequest, name: string, declared: Parameter): unknown {
+  const { type, minimum = 0, maximum = Infinity, pattern = '', ifMissing, ifMalformed } = declared;
   const given = parameter(request, name);
-  const choice = choiceOf(given, choices);
-  if (given !== undefined && choice === undefined)
-    throw badRequest(`${name} must be ${choices.join(' or ')}`);
-  return choice;
-}
-
-export function flagOf(request: HttpRequest, name: string): boolean | undefined {
-  const given = oneOf(request, name, ['true', 'false']);
-  return given === undefined ? undefined : given === 'true';
-}
-
-export function wholeNumber(
-  request: HttpRequest,
-  name: string,
-  min: number,
-  max: number,
-): number | undefined {
-  const given = parameter(request, name);
-  if (given === undefined) return undefined;
+  if (given === undefined && ifMissing) throw badRequest(ifMissing);
+  if (given === undefined) return declared.default;
+  const choices = (declared.enum ?? (type === 'boolean' ? [true, false] : undefined))?.map(String);
+  if (choices && !choices.includes(given)) throw badRequest(`${name} must be ${choices.join(' or ')}`);
+  if (ifMalformed && !new RegExp(pattern).test(given)) throw badRequest(ifMalformed);
+  if (type !== 'integer') return type === 'boolean' ? given === 'true' : given;
   const value = /^\d{1,16}$/.test(given) ? Number(given) : NaN;
-  if (!(value >= min && value <= max))
-    throw badRequest(`${name} must be a whole number from ${min} to ${max}`);
-  return value;
+  if (value >= minimum && value <= maximum) return value;
+  throw badRequest(`${name} must be a whole number from ${minimum} to ${maximum}`);
 }
 
 /** Rejects a parameter that occurs more than once. */
@@ -149,13 +77,13 @@ function queryOf(request: HttpRequest): URLSearchParams {
 }
 
 /** Express matches routes case-insensitively. */
-function behind(request: HttpRequest, marker: string): string {
+export function behind(request: HttpRequest, marker: string): string {
   const address = pathOf(request);
   const start = address.toLowerCase().indexOf(marker.toLowerCase());
   return start < 0 ? '' : address.slice(start + marker.length);
 }
 
-function decoded(text: string, what: string): string {
+export function decoded(text: string, what: string): string {
   // Clients take these two names for steps in the path, even if they are encoded.
   if (text === '@.' || text === '@..') return text.slice(1);
   try {

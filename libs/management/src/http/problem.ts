@@ -4,6 +4,7 @@
  */
 import { HttpException } from '@nestjs/common';
 import { ClusterError, type ClusterErrorCode } from '@nest-cluster/core';
+import type { ProblemBody } from '../openapi/response-types.js';
 
 /** Possible values of `code`: that of a `ClusterError`, or one for the request itself. */
 export type ProblemCode =
@@ -20,16 +21,6 @@ export type ProblemCode =
   | 'TOO_MANY_REQUESTS'
   | 'UNAVAILABLE'
   | 'INTERNAL';
-
-/** Body of every error response. */
-export interface ProblemBody {
-  /** HTTP status of the response. */
-  readonly statusCode: number;
-  /** Error code for programs: a `ProblemCode`, or the code of an exception from the application's guards. */
-  readonly code: string;
-  /** Describes the error and its remedy. */
-  readonly message: string;
-}
 
 /** An error that the caller can correct, or a temporary one. */
 export class Problem extends HttpException {

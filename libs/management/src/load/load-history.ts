@@ -10,15 +10,8 @@ import { conflict, Problem } from '../http/problem.js';
 import { ProcessMeter } from '../nodes/process-meter.js';
 import { NodeRpc } from '../peers/node-rpc.js';
 import { latencyOf, LoadReadings } from './load-readings.js';
-import { LoadSeries, nearestStep, readPoints, STEP_MS, type LoadPoint } from './load-series.js';
-
-/** Response to `GET /cluster/load/history`. */
-export interface LoadHistoryResponse {
-  /** Time between two points, in milliseconds. */
-  readonly stepMs: number;
-  /** Up to an hour of points, oldest first. A step that no node has reported is missing. */
-  readonly points: readonly LoadPoint[];
-}
+import { LoadSeries, nearestStep, readPoints, STEP_MS } from './load-series.js';
+import type { LoadHistoryResponse, LoadPoint } from '../openapi/response-types.js';
 
 /** This monitor always runs, so it wakes an idle process rarely. It may measure a delay too short by this many milliseconds. */
 const DELAY_RESOLUTION_MS = 100;

@@ -6,24 +6,7 @@ import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { Cluster, ClusterBus, ClusterCrons, ClusterStore, type Durations } from '@nest-cluster/core';
 import { NODE_RUNTIME, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { MainThreadDelay } from './main-thread-delay.js';
-
-/** Response to `GET /cluster/load`. Rates are differences between two responses. */
-export interface LoadResponse {
-  /** Incarnation of the responding node. Only responses with the same one can be compared. */
-  readonly incarnation: string;
-  /** Number of this reading, for the parameter `after` of the next one. */
-  readonly reading: number;
-  /** Monotonic clock of the node, in milliseconds. */
-  readonly at: number;
-  /** Writes and deletes of this node since it joined; 0 while it is not a member. */
-  readonly writes: number;
-  /** Messages and requests of the application that this node sent or handled since it joined. */
-  readonly messages: number;
-  /** How long the writes since `after` waited for their acknowledgements, in milliseconds; null without a write. */
-  readonly writeMs: { readonly p50: number; readonly p99: number } | null;
-  /** Longest delay of the main thread since `after`, in milliseconds; null if unknown. */
-  readonly delayMs: number | null;
-}
+import type { LoadResponse } from '../openapi/response-types.js';
 
 interface Reading {
   readonly id: number;

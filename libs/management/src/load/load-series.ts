@@ -1,34 +1,9 @@
 /** The last hour of load, in steps of ten seconds. Its size does not depend on the number of nodes. */
 import { isRecord } from '@nest-cluster/core/internal';
+import type { LoadPoint } from '../openapi/response-types.js';
 
 export const STEP_MS = 10_000;
 const STEPS_MAX = 360;
-
-/** The load of one step. Over several nodes, rates and runs are added up, and the other values are those of the worst node. */
-export interface LoadPoint {
-  /** End of the step: wall clock in milliseconds since 1970. */
-  readonly at: number;
-  /** Number of nodes that have reported it. */
-  readonly nodes: number;
-  /** Writes and deletes per second. */
-  readonly writes: number;
-  /** Messages of the application per second, sent and handled. */
-  readonly messages: number;
-  /** Runs of jobs and schedules that have ended in this step. */
-  readonly runs: number;
-  /** Those of them that threw or timed out. */
-  readonly failedRuns: number;
-  /** Median time until a write was acknowledged, in milliseconds; null without a write. */
-  readonly p50Ms: number | null;
-  /** The 99th percentile of that time, in milliseconds. */
-  readonly p99Ms: number | null;
-  /** Longest delay of the main thread, in milliseconds. */
-  readonly delayMs: number;
-  /** Use of the processor; 100 is one core. */
-  readonly cpuPercent: number;
-  /** Resident memory. */
-  readonly memoryBytes: number;
-}
 
 export class LoadSeries {
   /** A ring, in which each step replaces the one of an hour ago. */

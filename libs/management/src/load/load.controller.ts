@@ -1,18 +1,16 @@
 /** How busy this node and the cluster are. */
-import { Get, Inject, Req, Res } from '@nestjs/common';
-import { OpenTo } from '../access/open-to.decorator.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { parameter, wholeNumber } from '../http/input.js';
+import { Inject } from '@nestjs/common';
 import { ManagementController } from '../routing/management-controller.decorator.js';
-import { Operation } from '../openapi/operation.js';
-import { loadOperations } from '../openapi/operations.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { loadOperations as calls } from '../openapi/operations.js';
 import { LoadReadings } from './load-readings.js';
 import { Viewpoint, type ViewReader } from '../peers/viewpoint.js';
 import { LoadHistory } from './load-history.js';
+import type { LoadHistoryResponse } from '../openapi/response-types.js';
 
-@ManagementController('load')
+@ManagementController()
 export class LoadController {
-  private readonly readTotal: ViewReader;
+  private readonly readTotal: ViewReader<LoadHistoryResponse>;
 
   constructor(
     @Inject(LoadReadings) private readonly readings: LoadReadings,
@@ -22,23 +20,14 @@ export class LoadController {
     this.readTotal = viewpoint.shareView('loadHistory', (after) => history.readTotal(Number(after)));
   }
 
-  @Get('history')
-  @OpenTo('readers')
-  @Operation(loadOperations.history)
-  async showHistory(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const node = parameter(request, 'node');
-    const after = wholeNumber(request, 'after', 0, Number.MAX_SAFE_INTEGER) ?? 0;
-    answer(
-      response,
-      200,
-      await (node === undefined ? this.readTotal(request, after) : this.history.readNode(node, after)),
-    );
+  @Route(calls.history)
+  async showHistory({ request, query }: Input<typeof calls.history>): Promise<Answer<typeof calls.history>> {
+    const { node, after = 0 } = query;
+    return node === undefined ? this.readTotal(request, after) : this.history.readNode(node, after);
   }
 
-  @Get()
-  @OpenTo('readers')
-  @Operation(loadOperations.show)
-  show(@Req() request: HttpRequest, @Res() response: HttpResponse): void {
-    answer(response, 200, this.readings.read(wholeNumber(request, 'after', 0, Number.MAX_SAFE_INTEGER)));
+  @Route(calls.show)
+  show({ query }: Input<typeof calls.show>): Answer<typeof calls.show> {
+    return this.readings.read(query.after);
   }
 }

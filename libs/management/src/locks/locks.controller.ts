@@ -1,41 +1,18 @@
 /** Held locks. Each node knows their holders. The leader knows how many calls wait. */
-import { Delete, Get, Inject, Req, Res } from '@nestjs/common';
+import { Inject } from '@nestjs/common';
 import { ClusterLeadership, ClusterLocks, type LockStatus } from '@nest-cluster/core';
-import { OpenTo } from '../access/open-to.decorator.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { pageOf, pathEnd, wholeNumber } from '../http/input.js';
-import { badRequest, Problem } from '../http/problem.js';
-import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
+import { Problem } from '../http/problem.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { KEYS_PER_PAGE_MAX } from '../limits.js';
 import { NodeRpc } from '../peers/node-rpc.js';
-import { Operation } from '../openapi/operation.js';
-import { lockOperations } from '../openapi/operations.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { lockOperations as calls } from '../openapi/operations.js';
 import { ListPages } from '../paging/list-pages.js';
 import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { AuditLog } from '../access/audit-log.js';
+import { pageOf } from '../openapi/page-parameters.js';
 
-/** Response to `GET /cluster/locks`. */
-export interface LocksResponse {
-  /** Locks of this page, sorted by key. */
-  readonly locks: readonly {
-    readonly key: string;
-    /** Name of the node that holds it. */
-    readonly holder: string;
-    /** Fencing token. */
-    readonly token: number;
-    /** Time since it was granted, in milliseconds. */
-    readonly ageMs: number;
-    /** Number of calls that wait for it; null if the leader does not answer. */
-    readonly waiting: number | null;
-  }[];
-  /** Cursor of the next page; null on the last one. */
-  readonly cursor: string | null;
-  /** Number of held locks with the prefix. */
-  readonly total: number;
-}
-
-@ManagementController('locks')
+@ManagementController()
 export class LocksController {
   private readonly pages: ListPages<LockStatus>;
 
@@ -44,7 +21,6 @@ export class LocksController {
     @Inject(ClusterLocks) private readonly held: ClusterLocks,
     @Inject(ClusterLeadership) private readonly leadership: Pick<ClusterLeadership, 'leader'>,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
-    @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
     this.pages = new ListPages(
@@ -55,11 +31,9 @@ export class LocksController {
     rpc.on('lockWaiters', (keys) => this.waiting(keys));
   }
 
-  @Get()
-  @OpenTo('readers')
-  @Operation(lockOperations.list)
-  async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const { prefix, limit, after } = pageOf(request);
+  @Route(calls.list)
+  async list({ query }: Input<typeof calls.list>): Promise<Answer<typeof calls.list>> {
+    const { prefix, limit, after } = pageOf(query);
     const { keys, cursor, total, known } = await this.pages.page(prefix, limit, after);
     const listed = keys.map((key) => known.get(key)?.waiting);
     const waiting = listed.includes(undefined) ? await this.askLeader(keys) : listed;
@@ -67,18 +41,17 @@ export class LocksController {
       const lock = known.get(key);
       return lock === undefined ? [] : [{ ...lock, waiting: waiting[index] ?? null }];
     });
-    answer(response, 200, { locks, cursor, total } satisfies LocksResponse);
+    return { locks, cursor, total };
   }
 
-  @Delete('*key')
-  @Operation(lockOperations.release)
-  async release(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const key = pathEnd(request, this.management.path, 'locks', 'key');
-    const token = wholeNumber(request, 'fencingToken', 1, Number.MAX_SAFE_INTEGER);
-    if (token === undefined)
-      throw badRequest(
-        'this call takes a lock from its holder; confirm it with ?fencingToken= and the token from the list of locks',
-      );
+  @Route(calls.release)
+  async release({
+    request,
+    path,
+    query,
+  }: Input<typeof calls.release>): Promise<Answer<typeof calls.release>> {
+    const { key } = path;
+    const token = query.fencingToken;
     await this.audit.recordAction(request, { action: 'lock.release', target: key }, async () => {
       if (!(await this.held.forceRelease(key, token)))
         throw new Problem(
@@ -87,7 +60,7 @@ export class LocksController {
           `the lock ${JSON.stringify(key)} is free, or has another holder by now`,
         );
     });
-    answer(response, 200, { key, released: true });
+    return { key, released: true };
   }
 
   /** Empty if the leader does not answer. */

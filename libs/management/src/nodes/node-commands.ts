@@ -15,9 +15,10 @@ import {
   TextLogger,
 } from '@nest-cluster/core/internal';
 import { ADDRESS_CHARS_MAX } from '../limits.js';
-import { Problem, conflict, problemOf, unavailable, type ProblemBody } from '../http/problem.js';
+import { Problem, conflict, problemOf, unavailable } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { NodeRpc } from '../peers/node-rpc.js';
+import type { ProblemBody } from '../openapi/response-types.js';
 
 /** Delay of a command that closes links, in milliseconds, so its response arrives. */
 const RESPONSE_MS = 50;

@@ -1,64 +1,6 @@
 /** The view of one node. */
-import type { ClusterState, Guarantee } from '@nest-cluster/core';
 import { isRecord } from '@nest-cluster/core/internal';
-
-/** The cluster as one node sees it. */
-export interface NodeReport {
-  /** The state of the cluster. */
-  readonly state: ClusterState;
-  /** Number of expected and of live nodes. */
-  readonly size: { readonly expected: number; readonly current: number };
-  /** The leader; null if there is none. */
-  readonly leader: ReportedLeader | null;
-  /** Names of the nodes that it has links to, including itself. */
-  readonly sees: readonly string[];
-  /** State of its store, and number of entries. */
-  readonly store: { readonly ready: boolean; readonly size: number };
-  /** Its current problems. */
-  readonly warnings: readonly ReportedWarning[];
-  /** Versions of nest-cluster and Node, resident memory, and use of one core since the last report. Null if the answer lacks them. */
-  readonly process?: {
-    readonly version: string;
-    readonly nodeVersion: string;
-    readonly memoryBytes: number;
-    readonly cpuPercent: number;
-  } | null;
-  /** The version in the `package.json` of its application; null if there is none. */
-  readonly applicationVersion?: string | null;
-  /** Its option `allowHalt` is set. */
-  readonly allowsHalt: boolean;
-  /** Traffic of all its links since they were opened. */
-  readonly traffic: { readonly bytesIn: number; readonly bytesOut: number };
-}
-
-/** The leader, with the guarantee of the responding node that there is no other. */
-export interface ReportedLeader {
-  /** Name of the leader. */
-  readonly node: string;
-  /** Fencing token of its term. */
-  readonly token: number;
-  /** What rules out a second leader. */
-  readonly guarantee: Guarantee;
-  /** What may still happen in spite of the guarantee: one sentence each. */
-  readonly limits: readonly string[];
-}
-
-/** Like `ClusterWarning`. A node with another version may have codes that this one does not know. */
-export interface ReportedWarning {
-  readonly code: string;
-  readonly message: string;
-  readonly since: number;
-}
-
-/** Traffic of one link since it was opened, as counted by the queried node. */
-export interface LinkTraffic {
-  /** Name of the node at the other end. */
-  readonly node: string;
-  /** Received bytes. */
-  readonly bytesIn: number;
-  /** Sent bytes. */
-  readonly bytesOut: number;
-}
+import type { LinkTraffic, NodeReport } from '../openapi/response-types.js';
 
 const STATES = ['green', 'yellow', 'red'] as const;
 const GUARANTEES = ['quorum', 'engine', 'best-effort'] as const;
@@ -111,7 +53,7 @@ function readProcess(process: unknown): NodeReport['process'] {
   };
 }
 
-function readWarnings(warnings: unknown): readonly ReportedWarning[] {
+function readWarnings(warnings: unknown): NodeReport['warnings'] {
   if (!Array.isArray(warnings)) return [];
   return warnings.slice(0, WARNINGS_MAX).flatMap((warning: unknown) => {
     if (!isRecord(warning)) return [];

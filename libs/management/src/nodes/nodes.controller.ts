@@ -1,37 +1,19 @@
 /** State of single nodes, and commands for them. */
-import { Delete, Get, Inject, Post, Req, Res } from '@nestjs/common';
+import { Inject } from '@nestjs/common';
 import { Cluster } from '@nest-cluster/core';
-import { BodyReader } from '../http/body-reader.js';
-import { OpenTo } from '../access/open-to.decorator.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { fieldsOf, nameOf, oneOf } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { Problem, badRequest } from '../http/problem.js';
-import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
-import { Operation } from '../openapi/operation.js';
-import { nodeOperations } from '../openapi/operations.js';
-import { ClusterReport, type NodeResponse } from './cluster-report.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { nodeOperations as calls } from '../openapi/operations.js';
+import { ClusterReport } from './cluster-report.js';
 import { NodeCommands, isAddress } from './node-commands.js';
 import { NodeRpc } from '../peers/node-rpc.js';
-import { readTraffic, type LinkTraffic } from './node-report.js';
+import { readTraffic } from './node-report.js';
 import { OwnView } from './own-view.js';
 import { AuditLog } from '../access/audit-log.js';
+import type { LinkTraffic, NodeResponse } from '../openapi/response-types.js';
 
-/** Response to `GET /cluster/nodes/:name`. */
-export interface NodeDetailResponse extends NodeResponse {
-  /** Traffic of its links, as counted by the node; empty if it does not answer. */
-  readonly links: readonly LinkTraffic[];
-}
-
-/** Response to a command that the node has accepted. */
-export interface CommandResponse {
-  /** Name of the node. */
-  readonly node: string;
-  /** The accepted command. */
-  readonly accepted: 'join' | 'leave' | 'halt' | 'stepDown';
-}
-
-@ManagementController('nodes')
+@ManagementController()
 export class NodesController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
@@ -40,37 +22,28 @@ export class NodesController {
     @Inject(NodeCommands) private readonly commands: NodeCommands,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(OwnView) private readonly own: OwnView,
-    @Inject(BodyReader) private readonly bodies: BodyReader,
-    @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
   ) {}
 
-  @Get()
-  @OpenTo('readers')
-  @Operation(nodeOperations.list)
-  async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const past = oneOf(request, 'past', ['true', 'false']);
-    answer(response, 200, await (past === 'true' ? this.report.incarnations() : this.report.nodes()));
+  @Route(calls.list)
+  async list({ query }: Input<typeof calls.list>): Promise<Answer<typeof calls.list>> {
+    return query.past ? this.report.incarnations() : this.report.nodes();
   }
 
-  @Get(':name')
-  @OpenTo('readers')
-  @Operation(nodeOperations.show)
-  async show(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const name = this.name(request);
+  @Route(calls.show)
+  async show({ path }: Input<typeof calls.show>): Promise<Answer<typeof calls.show>> {
+    const { name } = path;
     const known = this.cluster.node(name);
     const all = await this.report.nodes();
     const node = all.find(({ incarnation }) => incarnation === known?.incarnation);
     if (node === undefined)
       throw new Problem(404, 'CLUSTER_NODE_UNKNOWN', `no node is named ${JSON.stringify(name)}`);
-    answer(response, 200, { ...node, links: await this.trafficOf(node) } satisfies NodeDetailResponse);
+    return { ...node, links: await this.trafficOf(node) };
   }
 
-  @Post(':name/join')
-  @Operation(nodeOperations.join)
-  async join(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const node = this.name(request, 'join');
-    const body = await this.bodies.readOptional(request);
-    const { address } = fieldsOf(body === undefined ? {} : body, ['address']);
+  @Route(calls.join)
+  async join({ request, path, readFields }: Input<typeof calls.join>): Promise<Answer<typeof calls.join>> {
+    const node = path.name;
+    const { address } = await readFields();
     if (address !== undefined && !(typeof address === 'string' && isAddress(address)))
       throw badRequest('address must be host:port');
     await this.audit.recordAction(
@@ -78,22 +51,17 @@ export class NodesController {
       { action: 'node.join', target: node, details: address ? { address } : {} },
       () => this.commands.send(node, { do: 'join', address }),
     );
-    answer(response, 202, { node, accepted: 'join' } satisfies CommandResponse);
+    return { node, accepted: 'join' };
   }
 
-  @Delete(':name')
-  @Operation(nodeOperations.end)
-  async end(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const node = this.name(request);
-    const mode = oneOf(request, 'mode', ['leave', 'halt']) ?? 'leave';
+  @Route(calls.end)
+  async end({ request, path, query }: Input<typeof calls.end>): Promise<Answer<typeof calls.end>> {
+    const node = path.name;
+    const { mode } = query;
     await this.audit.recordAction(request, { action: `node.${mode}`, target: node }, () =>
       this.commands.send(node, { do: mode }),
     );
-    answer(response, 202, { node, accepted: mode } satisfies CommandResponse);
-  }
-
-  private name(request: HttpRequest, action?: string): string {
-    return nameOf(request, this.management.path, 'nodes', action);
+    return { node, accepted: mode };
   }
 
   private async trafficOf(node: NodeResponse): Promise<readonly LinkTraffic[]> {

@@ -4,8 +4,8 @@ import { Cluster, ClusterLeadership, ClusterStore, type ControlPlaneCounters } f
 import { applicationVersion, NODE_RUNTIME, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { NodeRpc } from '../peers/node-rpc.js';
-import type { LinkTraffic, NodeReport } from './node-report.js';
 import { ProcessMeter } from './process-meter.js';
+import type { LinkTraffic, NodeReport } from '../openapi/response-types.js';
 
 /** Minimum time between two reads of the control plane's counters, in milliseconds. */
 const COUNTED_MS = 250;

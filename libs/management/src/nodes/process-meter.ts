@@ -1,5 +1,5 @@
 /** Version, memory and processor time of this process. */
-import type { NodeReport } from './node-report.js';
+import type { NodeReport } from '../openapi/response-types.js';
 
 /** That of the packages. A bundle has no `package.json` to read it from. */
 const VERSION = '0.9.0';

@@ -7,8 +7,9 @@ import { Inject, Injectable } from '@nestjs/common';
 import { Cluster } from '@nest-cluster/core';
 import { NODE_RUNTIME, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
 import { NodeRpc } from '../peers/node-rpc.js';
-import { readReport, type NodeReport } from './node-report.js';
+import { readReport } from './node-report.js';
 import { OwnView } from './own-view.js';
+import type { NodeReport } from '../openapi/response-types.js';
 
 /**
  * Minimum age of a view before it is requested again, in milliseconds. In large clusters it grows with the

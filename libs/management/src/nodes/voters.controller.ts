@@ -1,13 +1,10 @@
 /** The recovery of a lost majority (V8), and the reports of lost decisions (V5). */
-import { Get, Inject, Post, Req, Res } from '@nestjs/common';
+import { Inject } from '@nestjs/common';
 import { Cluster } from '@nest-cluster/core';
-import { BodyReader } from '../http/body-reader.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { fieldsOf } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { badRequest } from '../http/problem.js';
-import { Operation } from '../openapi/operation.js';
-import { voterOperations } from '../openapi/operations.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { voterOperations as calls } from '../openapi/operations.js';
 import { plainValue } from '../http/plain-value.js';
 import { AuditLog } from '../access/audit-log.js';
 
@@ -16,24 +13,21 @@ export class VotersController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(Cluster) private readonly cluster: Cluster,
-    @Inject(BodyReader) private readonly bodies: BodyReader,
   ) {}
 
-  @Post('recover')
-  @Operation(voterOperations.recover)
-  async recover(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const { ended } = fieldsOf(await this.bodies.read(request), ['ended']);
+  @Route(calls.recover)
+  async recover({ request, readFields }: Input<typeof calls.recover>): Promise<Answer<typeof calls.recover>> {
+    const { ended } = await readFields();
     if (!Array.isArray(ended) || !ended.every((name) => typeof name === 'string'))
       throw badRequest('ended must list the names of the voters that have ended');
     await this.audit.recordAction(request, { action: 'voters.recover', target: ended.join(', ') }, () =>
       this.cluster.recover({ ended }),
     );
-    answer(response, 200, this.cluster.voters);
+    return this.cluster.voters;
   }
 
-  @Get('losses')
-  @Operation(voterOperations.losses)
-  losses(@Res() response: HttpResponse): void {
+  @Route(calls.losses)
+  losses(): Answer<typeof calls.losses> {
     const losses = this.cluster.losses.map(({ cause, at, conflicts }) => ({
       cause,
       at,
@@ -44,6 +38,6 @@ export class VotersController {
         dropped: plainValue(dropped).value,
       })),
     }));
-    answer(response, 200, { losses });
+    return { losses };
   }
 }

@@ -5,7 +5,7 @@
 import type { Type } from '@nestjs/common';
 import * as answers from './responses.js';
 import { text } from './schema.js';
-import { OPERATION, type OperationDescription } from './operation.js';
+import { listHandlers, type Operation } from './operation.js';
 import { ERRORS, ERRORS_OF_ACCESS, ERRORS_OF_ALL, ERRORS_OF_BODIES } from './errors.js';
 
 const TAG = 'the revision of the entry in quotes, if it was written with a condition';
@@ -36,27 +36,22 @@ async function loadSwagger(): Promise<Swagger | undefined> {
 
 function describe(swagger: Swagger, controller: Type): void {
   swagger.ApiTags('cluster')(controller);
-  const methods: Record<string, TypedPropertyDescriptor<unknown>> = Object.getOwnPropertyDescriptors(
-    controller.prototype,
-  );
-  for (const [name, descriptor] of Object.entries(methods)) {
-    if (typeof descriptor.value !== 'function') continue;
-    const call: OperationDescription | undefined = Reflect.getMetadata(OPERATION, descriptor.value);
+  for (const [name, call] of listHandlers(controller)) {
+    const descriptor = { value: controller.prototype[name] };
     const decorators = call === undefined ? [swagger.ApiExcludeEndpoint()] : decoratorsOf(swagger, call);
     for (const decorate of decorators) decorate(controller.prototype, name, descriptor);
   }
 }
 
-function decoratorsOf(swagger: Swagger, call: OperationDescription): MethodDecorator[] {
-  const { summary, path = {}, query = {}, headers = {}, required = [], body, status = 200, answer } = call;
-  const { isOpen = false, hasTag = false } = call;
-  const tag = hasTag && { headers: { ETag: { description: TAG, schema: text() } } };
+function decoratorsOf(swagger: Swagger, call: Operation): MethodDecorator[] {
+  const { summary, path = {}, query = {}, headers = {}, body, status = 200, answer } = call;
+  const tag = call.hasTag && { headers: { ETag: { description: TAG, schema: text() } } };
   const { description, schema, type = 'application/json' } = answer;
   return [
     swagger.ApiOperation({ summary }),
     ...Object.entries(path).map(([name, parameter]) => swagger.ApiParam({ name, schema: parameter })),
-    ...Object.entries(query).map(([name, parameter]) =>
-      swagger.ApiQuery({ name, required: required.includes(name), schema: parameter }),
+    ...Object.entries(query).map(([name, { ifMissing, ifMalformed: _, ...parameter }]) =>
+      swagger.ApiQuery({ name, required: ifMissing !== undefined, schema: parameter }),
     ),
     ...Object.entries(headers).map(([name, schema]) => swagger.ApiHeader({ name, schema })),
     ...(body === undefined ? [] : [swagger.ApiBody({ schema: body.schema, required: body.required })]),
@@ -74,14 +69,14 @@ function decoratorsOf(swagger: Swagger, call: OperationDescription): MethodDecor
         },
       }),
     ),
-    ...(isOpen ? [] : [swagger.ApiBearerAuth()]),
+    ...(call.openTo === 'everybody' ? [] : [swagger.ApiBearerAuth()]),
   ];
 }
 
-function errorsOf({ errors = [], body, isOpen = false }: OperationDescription): readonly number[] {
+function errorsOf({ errors = [], body, openTo }: Operation): readonly number[] {
   const all = [
     ...ERRORS_OF_ALL,
-    ...(isOpen ? [] : ERRORS_OF_ACCESS),
+    ...(openTo === 'everybody' ? [] : ERRORS_OF_ACCESS),
     ...(body === undefined ? [] : ERRORS_OF_BODIES),
     ...errors,
   ];

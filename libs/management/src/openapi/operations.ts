@@ -1,4 +1,4 @@
-/** OpenAPI descriptions of the calls, with their parameters and responses. Those of the store are in `store-operations.ts`. */
+/** Declarations of the calls, with their parameters and responses. Those of the store are in `store-operations.ts`. */
 import {
   ADDRESS_CHARS_MAX,
   GROUP_CHARS_MAX,
@@ -7,7 +7,7 @@ import {
   NODE_NAME_CHARS_MAX,
 } from '../limits.js';
 import * as answers from './responses.js';
-import type { Operations } from './operation.js';
+import type { Operation } from './operation.js';
 import { page } from './page-parameters.js';
 import { between, bounded, byDefault, choice, flag, formed, list, object, partial, text } from './schema.js';
 
@@ -20,48 +20,65 @@ const event = partial({ id: text(), event: text('type of the event'), data: text
 const nodeName = { name: bounded(NODE_NAME_CHARS_MAX, 'name of a node, percent-encoded') };
 const { prefix: _prefix, ...memberPage } = page('', 'members per page');
 
-export const clusterOperations: Operations<'show' | 'change'> = {
+export const clusterOperations = {
   show: {
+    method: 'GET',
+    route: '',
+    openTo: 'readers',
     summary: 'Show the whole cluster',
     answer: { description: 'the cluster as the responding node sees it', schema: answers.cluster },
   },
   change: {
+    method: 'PUT',
+    route: '',
     summary: 'Change the recovery mode on every node',
     body: { schema: object({ recovery: choice('automatic', 'manual') }), required: true },
     answer: { description: 'the cluster', schema: answers.cluster },
     errors: [503],
   },
-};
+} satisfies Record<string, Operation>;
 
-export const voterOperations: Operations<'recover' | 'losses'> = {
+export const voterOperations = {
   recover: {
+    method: 'POST',
+    route: 'recover',
     summary: 'Continue without a lost majority of the voters, whose processes have ended',
     body: { schema: object({ ended: list(text('name of a missing voter')) }), required: true },
     answer: { description: 'the voters, once the responding node has a quorum', schema: answers.voters },
     errors: [409, 503],
   },
   losses: {
+    method: 'GET',
+    route: 'losses',
     summary: 'List the last reports of lost conditional writes, locks and job records',
     answer: { description: 'oldest first', schema: answers.losses },
   },
-};
+} satisfies Record<string, Operation>;
 
-export const nodeOperations: Operations<'list' | 'show' | 'join' | 'end'> = {
+export const nodeOperations = {
   list: {
+    method: 'GET',
+    route: 'nodes',
+    openTo: 'readers',
     summary: 'List all nodes: one incarnation per name, or past ones as well',
     query: { past: byDefault(false, flag()) },
     answer: {
       description: 'sorted by name; the last incarnation of a name is the current one',
-      schema: { type: 'array', items: answers.node },
+      schema: list(answers.node),
     },
   },
   show: {
+    method: 'GET',
+    route: 'nodes/:name',
+    openTo: 'readers',
     summary: 'Show a node with the traffic of its links',
     path: nodeName,
     answer: { description: 'the node', schema: answers.nodeDetail },
     errors: [404],
   },
   join: {
+    method: 'POST',
+    route: 'nodes/:name/join',
     summary:
       'Run discovery on a node, or dial an address. A node that has left rejoins if it handles the request itself',
     path: nodeName,
@@ -74,6 +91,8 @@ export const nodeOperations: Operations<'list' | 'show' | 'join' | 'end'> = {
     errors: [404, 409, 503],
   },
   end: {
+    method: 'DELETE',
+    route: 'nodes/:name',
     summary: 'Make a node leave the cluster, or end its application',
     path: nodeName,
     query: { mode: byDefault('leave', choice('leave', 'halt')) },
@@ -81,88 +100,115 @@ export const nodeOperations: Operations<'list' | 'show' | 'join' | 'end'> = {
     answer: { description: 'the node has accepted the command', schema: answers.command },
     errors: [404, 409, 503],
   },
-};
+} satisfies Record<string, Operation>;
 
-export const leaderOperations: Operations<'show' | 'stepDown' | 'readiness'> = {
+export const leaderOperations = {
   show: {
+    method: 'GET',
+    route: 'leader',
+    openTo: 'readers',
     summary: 'Show the leader',
     answer: { description: 'the leader, as far as this node knows', schema: answers.leader },
     errors: [404],
   },
   stepDown: {
+    method: 'DELETE',
+    route: 'leader',
     summary: 'Make the leader step down',
     status: 202,
     answer: { description: 'the leader has accepted the command', schema: answers.command },
     errors: [404, 409, 503],
   },
   readiness: {
+    method: 'GET',
+    route: 'leader/readiness',
+    openTo: 'everybody',
     summary: 'Check whether this node leads',
     answer: { description: 'it leads', schema: answers.readiness },
     errors: [503],
-    isOpen: true,
   },
-};
+} satisfies Record<string, Operation>;
 
-export const groupOperations: Operations<'list' | 'show'> = {
+export const groupOperations = {
   list: {
+    method: 'GET',
+    route: 'groups',
+    openTo: 'readers',
     summary: 'List a page of groups, sorted',
     query: page('only groups with this prefix', 'groups per page'),
     answer: { description: 'the page', schema: answers.groups },
   },
   show: {
+    method: 'GET',
+    route: 'groups/*group',
+    openTo: 'readers',
     summary: 'List the members of a group',
     path: { group: bounded(GROUP_CHARS_MAX, 'the group, percent-encoded; 512 bytes of UTF-8 at most') },
     query: memberPage,
     answer: { description: 'a page of its members', schema: answers.group },
     errors: [404],
   },
-};
+} satisfies Record<string, Operation>;
 
-export const electionOperations: Operations<'list' | 'stepDown'> = {
+export const electionOperations = {
   list: {
+    method: 'GET',
+    route: 'elections',
+    openTo: 'readers',
     summary: 'List a page of elections by name, sorted',
     query: page('only elections with this prefix', 'elections per page'),
     answer: { description: 'the page', schema: answers.elections },
   },
   stepDown: {
+    method: 'DELETE',
+    route: 'elections/:name',
     summary: 'Make the leader of an election step down',
     path: { name: bounded(KEY_CHARS_MAX, 'name of the election, percent-encoded') },
     status: 202,
     answer: { description: 'the leader has accepted the command', schema: answers.command },
     errors: [404, 409, 503],
   },
-};
+} satisfies Record<string, Operation>;
 
-export const lockOperations: Operations<'list' | 'release'> = {
+export const lockOperations = {
   list: {
+    method: 'GET',
+    route: 'locks',
+    openTo: 'readers',
     summary: 'List a page of held locks, sorted',
     query: page('only locks with this prefix', 'locks per page'),
     answer: { description: 'the page', schema: answers.locks },
     errors: [503],
   },
   release: {
+    method: 'DELETE',
+    route: 'locks/*key',
     summary: 'Take a lock from its holder, whose work may still be running',
     path: { key: bounded(KEY_CHARS_MAX, 'key of the lock, percent-encoded') },
     query: {
-      fencingToken: between(
-        1,
-        Number.MAX_SAFE_INTEGER,
-        'its token in the list, so that no later holder loses it',
-      ),
+      fencingToken: {
+        ...between(1, Number.MAX_SAFE_INTEGER, 'its token in the list, so that no later holder loses it'),
+        ifMissing:
+          'this call takes a lock from its holder; confirm it with ?fencingToken= and the token from the list of locks',
+      },
     },
-    required: ['fencingToken'],
     answer: { description: 'the lock is released', schema: answers.lockRelease },
     errors: [404, 503],
   },
-};
+} satisfies Record<string, Operation>;
 
-export const cronOperations: Operations<'list' | 'act'> = {
+export const cronOperations = {
   list: {
+    method: 'GET',
+    route: 'crons',
+    openTo: 'readers',
     summary: 'List the scheduled jobs, sorted',
     query: { all: flag('the list has all jobs with either value') },
-    answer: { description: 'the jobs', schema: { type: 'array', items: answers.cron } },
+    answer: { description: 'the jobs', schema: list(answers.cron) },
   },
   act: {
+    method: 'POST',
+    route: 'crons/:name/:action',
     summary: 'Run a job now, start no more runs of it, end its pause, or forget one that no node has',
     path: {
       name: bounded(KEY_CHARS_MAX, 'name of a job, percent-encoded'),
@@ -172,10 +218,13 @@ export const cronOperations: Operations<'list' | 'act'> = {
     answer: { description: 'the cluster has recorded the request', schema: answers.cronAction },
     errors: [404, 503],
   },
-};
+} satisfies Record<string, Operation>;
 
-export const scheduleOperations: Operations<'list' | 'count' | 'act' | 'actOnHandler'> = {
+export const scheduleOperations = {
   list: {
+    method: 'GET',
+    route: 'schedules',
+    openTo: 'readers',
     summary: 'List the schedules that were made at run time, sorted',
     query: {
       ...page('only those whose handler/name begins with this text', 'schedules per page'),
@@ -196,6 +245,9 @@ export const scheduleOperations: Operations<'list' | 'count' | 'act' | 'actOnHan
     errors: [503],
   },
   count: {
+    method: 'GET',
+    route: 'schedules/counts',
+    openTo: 'readers',
     summary: 'Count the schedules in each state',
     query: { handler: text('only those of this handler') },
     answer: { description: 'the numbers', schema: answers.scheduleCounts },
@@ -203,33 +255,46 @@ export const scheduleOperations: Operations<'list' | 'count' | 'act' | 'actOnHan
   },
   act: {
     ...cronOperations.act,
+    method: 'POST',
+    route: 'schedules/:name/:action',
     summary: 'Run, pause, resume or delete a schedule',
     path: { ...cronOperations.act.path, name: bounded(KEY_CHARS_MAX, 'handler/name, percent-encoded') },
   },
   actOnHandler: {
     ...cronOperations.act,
+    method: 'POST',
+    route: 'handlers/:name/:action',
     summary: 'Start no more schedules of a handler, or end that pause',
     path: {
       name: bounded(KEY_CHARS_MAX, 'name of a handler, percent-encoded'),
       action: choice('pause', 'resume'),
     },
   },
-};
+} satisfies Record<string, Operation>;
 
-export const eventOperations: Operations<'follow' | 'history'> = {
+export const eventOperations = {
   follow: {
+    method: 'GET',
+    route: 'events',
+    openTo: 'readers',
     summary: 'Stream cluster and store events; Last-Event-ID resumes after an earlier event',
     answer: { description: 'server-sent events', schema: event, type: 'text/event-stream' },
     errors: [503],
   },
   history: {
+    method: 'GET',
+    route: 'history',
+    openTo: 'readers',
     summary: 'List the last events about the cluster, without those about entries and members of groups',
     answer: { description: 'the events, oldest first', schema: answers.history },
   },
-};
+} satisfies Record<string, Operation>;
 
-export const loadOperations: Operations<'show' | 'history'> = {
+export const loadOperations = {
   history: {
+    method: 'GET',
+    route: 'load/history',
+    openTo: 'readers',
     summary: 'Show the load of the last hour, for all nodes or for one',
     query: {
       node: text('only this node'),
@@ -239,18 +304,24 @@ export const loadOperations: Operations<'show' | 'history'> = {
     errors: [404, 409, 503],
   },
   show: {
+    method: 'GET',
+    route: 'load',
+    openTo: 'readers',
     summary: 'Show how busy this node is: counters of writes and messages, latency, delay of the main thread',
     query: {
       after: between(0, Number.MAX_SAFE_INTEGER, 'the previous reading; latency and delay count from it'),
     },
     answer: { description: 'the counters', schema: answers.load },
   },
-};
+} satisfies Record<string, Operation>;
 
-export const pageOperations: Operations<'show'> = {
+export const pageOperations = {
   show: {
+    method: 'GET',
+    route: 'ui',
+    openTo: 'link',
     summary: 'Open the management page',
     query: { token: text('only for opening the page') },
     answer: { description: 'the page', schema: text(), type: 'text/html' },
   },
-};
+} satisfies Record<string, Operation>;

@@ -1,10 +1,26 @@
 /** Parameters of calls that list in pages. */
 import { KEYS_PER_PAGE, KEYS_PER_PAGE_MAX } from '../limits.js';
-import { CURSOR } from '../paging/key-page.js';
+import { CURSOR, decodeCursor } from '../paging/key-page.js';
+import type { Parameter } from './operation.js';
 import { between, byDefault, formed, text } from './schema.js';
+
+export const cursorOf = (pattern: RegExp): Parameter<string> => ({
+  ...formed(pattern, text('cursor from the previous page')),
+  ifMalformed: 'cursor must be one that a page gave',
+});
 
 export const page = (prefix: string, limit: string) => ({
   prefix: text(prefix),
   limit: byDefault(KEYS_PER_PAGE, between(1, KEYS_PER_PAGE_MAX, limit)),
-  cursor: formed(CURSOR, text('cursor from the previous page')),
+  cursor: cursorOf(CURSOR),
 });
+
+/** The requested page of a list. */
+export function pageOf(query: {
+  readonly limit: number;
+  readonly cursor?: string;
+  readonly prefix?: string;
+}): { prefix: string; limit: number; after: string | undefined } {
+  const { limit, cursor, prefix = '' } = query;
+  return { prefix, limit, after: cursor === undefined ? undefined : decodeCursor(cursor) };
+}

@@ -16,12 +16,12 @@ import {
   decimal,
   flag,
   list,
+  numbersOf,
   object,
   orNull,
   text,
   whole,
   withOptional,
-  type Schema,
 } from './schema.js';
 
 const milliseconds = whole('wall clock, in milliseconds since 1970');
@@ -29,7 +29,7 @@ const state = choiceOf<ClusterState>({ green: true, yellow: true, red: true });
 const size = object({ expected: whole(), current: whole() });
 const names = list(text());
 
-export const leader: Schema = object({
+export const leader = object({
   node: text('name of the leader'),
   token: whole('fencing token of its term'),
   guarantee: choiceOf<Guarantee>({
@@ -48,7 +48,7 @@ const warnings = list(
   }),
 );
 
-const view = object(
+export const view = object(
   {
     state,
     size,
@@ -95,13 +95,13 @@ const nodeProperties = {
   view: orNull(view),
 };
 
-export const node: Schema = object(nodeProperties);
-export const nodeDetail: Schema = object({
+export const node = object(nodeProperties);
+export const nodeDetail = object({
   ...nodeProperties,
   links: list(object({ node: text(), bytesIn: whole(), bytesOut: whole() })),
 });
 
-export const partition: Schema = object({
+export const partition = object({
   id: text(),
   state: choiceOf<PartitionView['state']>({ waiting: true, copying: true, merging: true, healed: true }),
   sides: list(names),
@@ -114,13 +114,13 @@ export const partition: Schema = object({
   ),
 });
 
-export const voters: Schema = object({
+export const voters = object({
   list: list(object({ name: text(), incarnation: text(), up: flag() })),
   margin: whole('number of further voters that may fail; negative without a quorum'),
   missing: list(text('name of a voter that a recovery must name')),
 });
 
-export const losses: Schema = object({
+export const losses = object({
   losses: list(
     object({
       cause: choice('merged', 'votersLost', 'restarted'),
@@ -180,19 +180,19 @@ const clusterParts = object({
   warnings,
 });
 
-export const cluster: Schema = withOptional(clusterParts, {
+export const cluster = withOptional(clusterParts, {
   voters,
   joining: flag('the responding node is still joining, so its lists may be incomplete'),
 });
 
-export const command: Schema = object({
+export const command = object({
   node: text('the node that accepted the command'),
   accepted: choice('join', 'leave', 'halt', 'stepDown'),
 });
 
-export const readiness: Schema = object({ leader: flag(), token: whole() });
+export const readiness = object({ leader: flag(), token: whole() });
 
-export const keyPage: Schema = withOptional(
+export const keyPage = withOptional(
   object({
     keys: names,
     cursor: orNull(text('cursor of the next page; null on the last one')),
@@ -201,27 +201,28 @@ export const keyPage: Schema = withOptional(
   { folders: list(object({ prefix: text(), total: whole('number of its keys') })) },
 );
 
-export const entry: Schema = {
-  ...object({
+export const entry = withOptional(
+  object({
     key: text(),
     value: anything('any JSON'),
     exact: flag('false if JSON cannot represent the value, or it is truncated (marked by …)'),
+  }),
+  {
     ttl: whole('milliseconds until it expires; missing if it does not'),
     digest: text('with typed: identifies the value, for the parameter seen'),
-  }),
-  required: ['key', 'value', 'exact'],
-};
+  },
+);
 
-export const deletion: Schema = object({ key: text(), deleted: flag() });
-export const purge: Schema = object({ deleted: whole('number of deleted keys') });
+export const deletion = object({ key: text(), deleted: flag() });
+export const purge = object({ deleted: whole('number of deleted keys') });
 
-export const groups: Schema = object({
+export const groups = object({
   groups: list(object({ group: text(), size: whole('number of members'), nodes: names })),
   cursor: orNull(text('cursor of the next page; null on the last one')),
   total: whole('number of groups with the prefix'),
 });
 
-export const group: Schema = object({
+export const group = object({
   group: text(),
   members: list(
     object({
@@ -234,7 +235,7 @@ export const group: Schema = object({
   total: whole('number of members'),
 });
 
-export const elections: Schema = object({
+export const elections = object({
   elections: list(
     object({
       name: text(),
@@ -246,9 +247,9 @@ export const elections: Schema = object({
   total: whole('number of elections with the prefix'),
 });
 
-export const lockRelease: Schema = object({ key: text(), released: flag() });
+export const lockRelease = object({ key: text(), released: flag() });
 
-export const locks: Schema = object({
+export const locks = object({
   locks: list(
     object({
       key: text(),
@@ -262,9 +263,9 @@ export const locks: Schema = object({
   total: whole('number of held locks with the prefix'),
 });
 
-export const history: Schema = object({
+export const history = object({
   since: whole('time from which the events are complete, in milliseconds since 1970'),
-  events: list({
+  events: list<Readonly<Record<string, unknown>>>({
     type: 'object',
     description: 'an event with further fields, as in the event stream',
     properties: { type: text(), at: milliseconds, teller: text('name of the reporting node') },
@@ -272,7 +273,7 @@ export const history: Schema = object({
   }),
 });
 
-export const load: Schema = object({
+export const load = object({
   incarnation: text('incarnation of the responding node; only compare responses with the same one'),
   reading: whole('number of this reading, for the parameter after of the next call'),
   at: whole('monotonic clock of the node, in milliseconds'),
@@ -289,7 +290,7 @@ export const load: Schema = object({
   ),
 });
 
-export const loadHistory: Schema = object({
+export const loadHistory = object({
   stepMs: whole('time between two points'),
   points: list(
     object(
@@ -345,9 +346,9 @@ const cronProperties = {
 
 const requested = { requestedAt: whole('when a run was requested that no node has taken yet') };
 
-export const cron: Schema = withOptional(object(cronProperties), requested);
+export const cron = withOptional(object(cronProperties), requested);
 
-export const schedules: Schema = object({
+export const schedules = object({
   handlers: list(
     withOptional(
       object({
@@ -374,16 +375,16 @@ export const schedules: Schema = object({
   cursor: orNull(text('cursor of the next page')),
 });
 
-const stateCounts = object(Object.fromEntries(JOB_STATES.map((name) => [name, whole()])));
+const stateCounts = numbersOf(JOB_STATES);
 
-export const scheduleCounts: Schema = object({
+export const scheduleCounts = object({
   total: whole('number of schedules'),
   states: stateCounts,
   handlers: list(object({ name: text(), states: stateCounts })),
   isPartial: flag('there are more than 10,000 schedules, so the numbers of the states are lower bounds'),
 });
 
-export const cronAction: Schema = object({
+export const cronAction = object({
   job: text(),
   accepted: choice('run', 'pause', 'resume', 'cancel'),
 });
@@ -398,14 +399,14 @@ const changedEntries = list(
   }),
 );
 
-export const partitionChanges: Schema = object({
+export const partitionChanges = object({
   partition: text(),
   sides: list(names),
   here: changedEntries,
   there: changedEntries,
 });
 
-export const droppedChanges: Schema = list(
+export const droppedChanges = list(
   object({
     partition: text(),
     droppedAt: whole('milliseconds since 1970'),
@@ -414,7 +415,7 @@ export const droppedChanges: Schema = list(
   }),
 );
 
-export const difference: Schema = object({
+export const difference = object({
   partition: text(),
   here: object(
     { keys: names, total: whole() },
@@ -431,4 +432,4 @@ export const difference: Schema = object({
   ),
 });
 
-export const problem: Schema = object({ statusCode: whole(), code: text(), message: text() });
+export const problem = object({ statusCode: whole(), code: text(), message: text() });

@@ -1,8 +1,8 @@
-/** OpenAPI descriptions of the calls for the history of runs. */
+/** Declarations of the calls for the history of runs. */
 import { RUN_RESULTS } from '@nest-cluster/core/internal';
 import { KEY_CHARS_MAX, RUN_CURSOR, RUN_PERIODS } from '../limits.js';
-import type { Operations } from './operation.js';
-import { page } from './page-parameters.js';
+import type { Operation } from './operation.js';
+import { cursorOf, page } from './page-parameters.js';
 import {
   bounded,
   byDefault,
@@ -11,6 +11,7 @@ import {
   flag,
   formed,
   list,
+  numbersOf,
   object,
   orNull,
   text,
@@ -44,10 +45,13 @@ const run = withOptional(
     waitedMs: whole('the wait for its lock, permit or rate limit; missing if that is unknown'),
   },
 );
-const step = object(Object.fromEntries(['at', ...RUN_RESULTS].map((field) => [field, whole()])));
+const step = numbersOf(['at', ...RUN_RESULTS]);
 
-export const runOperations: Operations<'list' | 'count' | 'delete'> = {
+export const runOperations = {
   list: {
+    method: 'GET',
+    route: 'runs',
+    openTo: 'readers',
     summary: 'List the past runs of jobs and schedules, the latest first',
     query: {
       handler: bounded(KEY_CHARS_MAX, 'only those of this handler or job'),
@@ -58,7 +62,7 @@ export const runOperations: Operations<'list' | 'count' | 'delete'> = {
       since: formed(TIME, text('the earliest start: milliseconds since 1970, or ISO 8601 with an offset')),
       until: formed(TIME, text('only those with an earlier start')),
       limit: page('', 'runs per page').limit,
-      cursor: formed(RUN_CURSOR, text('cursor from the previous page')),
+      cursor: cursorOf(RUN_CURSOR),
     },
     answer: {
       description: 'a page of runs',
@@ -74,6 +78,9 @@ export const runOperations: Operations<'list' | 'count' | 'delete'> = {
     errors: [503],
   },
   count: {
+    method: 'GET',
+    route: 'runs/counts',
+    openTo: 'readers',
     summary: 'Count the past runs by result and time',
     query: {
       handler: text('only those of this handler or job'),
@@ -86,10 +93,14 @@ export const runOperations: Operations<'list' | 'count' | 'delete'> = {
     errors: [503],
   },
   delete: {
+    method: 'DELETE',
+    route: 'runs',
     summary: 'Delete the past runs of one schedule or job',
-    query: { handler: bounded(KEY_CHARS_MAX, 'the handler of a schedule'), name },
-    required: ['name'],
+    query: {
+      handler: bounded(KEY_CHARS_MAX, 'the handler of a schedule'),
+      name: { ...name, ifMissing: 'name is missing; for a schedule, pass its handler too' },
+    },
     answer: { description: 'their number', schema: object({ deleted: whole() }) },
     errors: [409, 503],
   },
-};
+} satisfies Record<string, Operation>;

@@ -1,5 +1,7 @@
-/** Functions that build schemas. */
-export interface Schema {
+/** Functions that build schemas. Each schema also has the type of the values that it describes. */
+export interface Schema<Value = unknown> {
+  /** Only for the compiler. */
+  readonly sample?: Value;
   readonly type?: 'object' | 'array' | 'string' | 'number' | 'integer' | 'boolean';
   readonly description?: string;
   readonly nullable?: boolean;
@@ -17,55 +19,59 @@ export interface Schema {
   readonly oneOf?: Schema[];
 }
 
-export const text = (description?: string): Schema => ({
-  type: 'string',
-  ...(description && { description }),
-});
-export const whole = (description?: string): Schema => ({
-  type: 'integer',
-  ...(description && { description }),
-});
-export const decimal = (description?: string): Schema => ({
-  type: 'number',
-  ...(description && { description }),
-});
-export const flag = (description?: string): Schema => ({
-  type: 'boolean',
-  ...(description && { description }),
-});
-export const onlyTrue = (description?: string): Schema => ({ ...flag(description), enum: [true] });
+export type ValueOf<Described> = Described extends Schema<infer Value> ? Value : never;
+type Properties = Record<string, Schema>;
+type ValuesOf<All> = { readonly [Name in keyof All]: ValueOf<All[Name]> };
+
+const ofType =
+  <Value>(type: Schema['type']) =>
+  (description?: string): Schema<Value> => ({ type, ...(description && { description }) });
+
+export const text = ofType<string>('string');
+export const whole = ofType<number>('integer');
+export const decimal = ofType<number>('number');
+export const flag = ofType<boolean>('boolean');
+export const onlyTrue = (description?: string): Schema<boolean> => ({ ...flag(description), enum: [true] });
 /** A non-empty string with a maximum length. */
-export const bounded = (maxLength: number, description?: string): Schema => ({
+export const bounded = (maxLength: number, description?: string): Schema<string> => ({
   ...text(description),
   minLength: 1,
   maxLength,
 });
 /** A text of this form. */
-export const formed = (pattern: RegExp, schema: Schema): Schema => ({ ...schema, pattern: pattern.source });
-export const between = (minimum: number, maximum: number, description?: string): Schema => ({
+export const formed = (pattern: RegExp, schema: Schema<string>): Schema<string> => ({
+  ...schema,
+  pattern: pattern.source,
+});
+export const between = (minimum: number, maximum: number, description?: string): Schema<number> => ({
   ...whole(description),
   minimum,
   maximum,
 });
-export const choice = (...values: string[]): Schema => ({ type: 'string', enum: values });
+export const choice = <const Value extends string>(...values: Value[]): Schema<NoInfer<Value>> => ({
+  type: 'string',
+  enum: values,
+});
 /** One of the type's values. Does not compile if one is missing. */
-export const choiceOf = <Value extends string>(values: Readonly<Record<Value, true>>): Schema =>
-  choice(...Object.keys(values));
-export const list = (items: Schema): Schema => ({ type: 'array', items });
+export const choiceOf = <Value extends string>(values: Readonly<Record<Value, true>>): Schema<Value> =>
+  choice(...(Object.keys(values) as Value[]));
+export const list = <Item>(items: Schema<Item>): Schema<readonly Item[]> => ({ type: 'array', items });
 /** A list of values must contain null as well. */
-export const orNull = (schema: Schema): Schema => ({
+export const orNull = <Value>(schema: Schema<Value>): Schema<Value | null> => ({
   ...schema,
   nullable: true,
   ...(schema.enum && { enum: [...schema.enum, null] }),
 });
-export const either = (...schemas: Schema[]): Schema => ({ oneOf: schemas });
-export const byDefault = (value: string | number | boolean, schema: Schema): Schema => ({
-  ...schema,
-  default: value,
+export const either = <All extends Schema[]>(...schemas: All): Schema<ValueOf<All[number]>> => ({
+  oneOf: schemas,
 });
+export const byDefault = <Value extends string | number | boolean>(
+  value: NoInfer<Value>,
+  schema: Schema<Value>,
+): Schema<Value> & { readonly default: Value } => ({ ...schema, default: value });
 
 /** An object with exactly these properties. */
-export function object(properties: Record<string, Schema>, description?: string): Schema {
+export function object<All extends Properties>(properties: All, description?: string): Schema<ValuesOf<All>> {
   return {
     type: 'object',
     properties,
@@ -75,13 +81,23 @@ export function object(properties: Record<string, Schema>, description?: string)
   };
 }
 
+/** An object with a whole number for each name. */
+export function numbersOf<Name extends string>(
+  names: readonly Name[],
+): Schema<Readonly<Record<Name, number>>> {
+  return object(Object.fromEntries(names.map((name) => [name, whole()]))) as Schema<Record<Name, number>>;
+}
+
 /** The object with further properties, which may be missing. */
-export function withOptional(schema: Schema, properties: Record<string, Schema>): Schema {
+export function withOptional<Value, All extends Properties>(
+  { sample: _, ...schema }: Schema<Value>,
+  properties: All,
+): Schema<Value & Partial<ValuesOf<All>>> {
   return { ...schema, properties: { ...schema.properties, ...properties } };
 }
 
 /** An object with any of these properties. */
-export function partial(properties: Record<string, Schema>): Schema {
+export function partial<All extends Properties>(properties: All): Schema<Partial<ValuesOf<All>>> {
   return { type: 'object', properties, additionalProperties: false };
 }
 

@@ -1,9 +1,9 @@
-/** OpenAPI descriptions of the calls for keys and partitions, with their parameters and responses. */
+/** Declarations of the calls for keys and partitions, with their parameters and responses. */
 import { ACKS, KEY_CHARS_MAX, NODE_NAME_CHARS_MAX, TTL_MS_MAX } from '../limits.js';
 import { REVISION_TAG } from '../http/preconditions.js';
 import { SEPARATORS } from '../paging/folder-page.js';
 import * as answers from './responses.js';
-import type { Operations } from './operation.js';
+import type { Operation } from './operation.js';
 import { page } from './page-parameters.js';
 import {
   anything,
@@ -31,27 +31,36 @@ const ifMatch = {
 };
 const partitionId = { id: bounded(NODE_NAME_CHARS_MAX, 'id of a partition') };
 
-export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 'remove'> = {
+export const keyOperations = {
   list: {
+    method: 'GET',
+    route: 'keys',
+    openTo: 'readers',
     summary: 'List a page of keys, sorted',
     query: {
       ...page('only keys with this prefix', 'keys per page'),
-      separators: formed(
-        SEPARATORS,
-        text('groups the keys into folders that end with one of these characters'),
-      ),
+      separators: {
+        ...formed(SEPARATORS, text('groups the keys into folders that end with one of these characters')),
+        ifMalformed: 'separators must be 1 to 8 ASCII characters, such as :/',
+      },
     },
     answer: { description: 'the page', schema: answers.keyPage },
     errors: [503],
   },
   purge: {
+    method: 'DELETE',
+    route: 'keys',
     summary: 'Delete every key',
-    query: { all: onlyTrue(), ...ack },
-    required: ['all'],
+    query: {
+      all: { ...onlyTrue(), ifMissing: 'this call deletes every key; say so with ?all=true' },
+      ...ack,
+    },
     answer: { description: 'the keys are deleted', schema: answers.purge },
     errors: [503],
   },
   read: {
+    method: 'GET',
+    route: 'keys/*key',
     summary: 'Read a key',
     path: key,
     query: typed,
@@ -60,6 +69,8 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
     errors: [404, 503],
   },
   write: {
+    method: 'PUT',
+    route: 'keys/*key',
     summary: 'Write a key; the body is the value',
     path: key,
     query: {
@@ -79,6 +90,8 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
     errors: [404, 409, 412, 503],
   },
   remove: {
+    method: 'DELETE',
+    route: 'keys/*key',
     summary: 'Delete a key',
     path: key,
     query: ack,
@@ -87,7 +100,7 @@ export const keyOperations: Operations<'list' | 'purge' | 'read' | 'write' | 're
     hasTag: true,
     errors: [404, 409, 412, 503],
   },
-};
+} satisfies Record<string, Operation>;
 
 export const EXPORT_TYPE = 'application/x-ndjson';
 const imported = {
@@ -104,13 +117,24 @@ const importedOptional = {
     replacedKeys: list(text('key of one of the first 100 items that would be replaced')),
   }),
 };
+export const importProgress = withOptional(
+  object({
+    state: choice('none', 'receiving', 'verifying', 'writing', 'done', 'failed'),
+    bytes: whole('bytes of the file that have arrived'),
+    ...imported,
+    error: orNull(text()),
+  }),
+  importedOptional,
+);
 const selection = {
   prefix: text('only keys with this prefix, and no jobs'),
   includeTransient: flag('also caches, web sessions and rate limits'),
 };
 
-export const backupOperations: Operations<'export' | 'import' | 'progress'> = {
+export const backupOperations = {
   export: {
+    method: 'GET',
+    route: 'export',
     summary: 'Download the entries, job records and schedules',
     query: { ...selection, ownCopy: flag('the copy of this node, even if it may lack acknowledged writes') },
     answer: {
@@ -121,6 +145,8 @@ export const backupOperations: Operations<'export' | 'import' | 'progress'> = {
     errors: [503],
   },
   import: {
+    method: 'POST',
+    route: 'import',
     summary: 'Verify an export, and write its items',
     query: {
       existing: byDefault('keep', choice('keep', 'replace')),
@@ -136,43 +162,47 @@ export const backupOperations: Operations<'export' | 'import' | 'progress'> = {
     errors: [409, 412],
   },
   progress: {
+    method: 'GET',
+    route: 'import',
     summary: 'Show the current or last import on this node',
     answer: {
       description: 'its progress',
-      schema: withOptional(
-        object({
-          state: choice('none', 'receiving', 'verifying', 'writing', 'done', 'failed'),
-          bytes: whole('bytes of the file that have arrived'),
-          ...imported,
-          error: orNull(text()),
-        }),
-        importedOptional,
-      ),
+      schema: importProgress,
     },
   },
-};
+} satisfies Record<string, Operation>;
 
-export const partitionOperations: Operations<'list' | 'diff' | 'changes' | 'dropped' | 'resolve'> = {
+export const partitionOperations = {
   list: {
+    method: 'GET',
+    route: 'partitions',
+    openTo: 'readers',
     summary: 'List partitions that this node knows',
     answer: {
       description: 'includes resolved partitions',
-      schema: { type: 'array', items: answers.partition },
+      schema: list(answers.partition),
     },
   },
   diff: {
+    method: 'GET',
+    route: 'partitions/:id/diff',
+    openTo: 'readers',
     summary: 'Preview the effect of a choice',
     path: partitionId,
     answer: { description: 'the differences between the sides', schema: answers.difference },
     errors: [404, 503],
   },
   changes: {
+    method: 'GET',
+    route: 'partitions/:id/changes',
     summary: 'Download the changes of both sides, with their values',
     path: partitionId,
     answer: { description: 'all changed keys', schema: answers.partitionChanges },
     errors: [404, 503],
   },
   dropped: {
+    method: 'GET',
+    route: 'partitions/dropped',
     summary: 'Download the values that keep has dropped',
     answer: {
       description: 'latest choice first; up to 32 MiB, for 24 hours',
@@ -181,6 +211,8 @@ export const partitionOperations: Operations<'list' | 'diff' | 'changes' | 'drop
     errors: [503],
   },
   resolve: {
+    method: 'POST',
+    route: 'partitions/:id/resolve',
     summary: 'Resolve a partition: merge its sides, or keep one of them',
     path: partitionId,
     body: {
@@ -196,4 +228,4 @@ export const partitionOperations: Operations<'list' | 'diff' | 'changes' | 'drop
     answer: { description: 'the partition', schema: answers.partition },
     errors: [404, 409, 503],
   },
-};
+} satisfies Record<string, Operation>;

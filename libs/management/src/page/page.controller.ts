@@ -1,20 +1,16 @@
 /** The page. It contains no secret: without a token it is served with status 401, and asks for one. */
-import { Get, Res, UseFilters } from '@nestjs/common';
-import { OpenTo } from '../access/open-to.decorator.js';
-import type { HttpResponse } from '../http/http.js';
+import { UseFilters } from '@nestjs/common';
 import { ManagementController } from '../routing/management-controller.decorator.js';
-import { Operation } from '../openapi/operation.js';
-import { pageOperations } from '../openapi/operations.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { pageOperations as calls } from '../openapi/operations.js';
 import { PageFilter } from './page.filter.js';
 import { sendPage } from './page.js';
 
-@ManagementController('ui')
+@ManagementController()
 export class PageController {
-  @Get()
-  @OpenTo('link')
   @UseFilters(PageFilter)
-  @Operation(pageOperations.show)
-  show(@Res() response: HttpResponse): void {
+  @Route(calls.show)
+  show({ response }: Input<typeof calls.show>): Answer<typeof calls.show> {
     sendPage(response, 200);
   }
 }

@@ -1,7 +1,8 @@
 /** A page of one level of keys. Keys that go on with a separator are counted as a folder. At most two pages are kept in memory. */
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import { compareTexts } from '../compare-texts.js';
-import { encodeCursor, KEYS_PER_TURN, type KeyPage } from './key-page.js';
+import { encodeCursor, KEYS_PER_TURN } from './key-page.js';
+import type { KeyPage } from '../openapi/response-types.js';
 
 export const SEPARATORS = /^[ -~]{1,8}$/;
 

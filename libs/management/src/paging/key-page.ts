@@ -4,23 +4,12 @@
  */
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import { compareTexts } from '../compare-texts.js';
+import type { KeyPage } from '../openapi/response-types.js';
 
 export const CURSOR = /^[A-Za-z0-9_-]*$/;
 
 /** Number of keys per turn of the event loop. */
 export const KEYS_PER_TURN = 5_000;
-
-/** Response to `GET /cluster/keys`. */
-export interface KeyPage {
-  /** Keys of this page, sorted. */
-  readonly keys: readonly string[];
-  /** Only with `separators`: the longer prefixes of this page with their numbers of keys. `keys` then leaves those keys out. */
-  readonly folders?: readonly { readonly prefix: string; readonly total: number }[];
-  /** Cursor of the next page; null on the last one. */
-  readonly cursor: string | null;
-  /** Number of keys with the prefix. */
-  readonly total: number;
-}
 
 export async function keyPage(
   keys: Iterable<string>,
@@ -53,7 +42,6 @@ export function encodeCursor(key: string): string {
   return Buffer.from(key).toString('base64url');
 }
 
-/** Undefined for an invalid cursor. */
-export function decodeCursor(cursor: string): string | undefined {
-  return CURSOR.test(cursor) ? Buffer.from(cursor, 'base64url').toString() : undefined;
+export function decodeCursor(cursor: string): string {
+  return Buffer.from(cursor, 'base64url').toString();
 }

@@ -1,7 +1,7 @@
 /** Pages of locks, groups and their members. The pages of a long list come from one sorted copy, so all of them take linear time. */
 import { inSlices, type Cancel, type Runtime } from '@nest-cluster/core/internal';
-import type { KeyPage } from './key-page.js';
 import { SortedKeys } from './sorted-keys.js';
+import type { KeyPage } from '../openapi/response-types.js';
 
 /** A shorter list is read again for each page. */
 const LONG = 2_000;

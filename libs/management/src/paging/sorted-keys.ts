@@ -1,5 +1,6 @@
 /** A sorted set of keys, in runs that are short enough to insert into. */
-import { encodeCursor, type KeyPage } from './key-page.js';
+import { encodeCursor } from './key-page.js';
+import type { KeyPage } from '../openapi/response-types.js';
 
 const RUN_MAX = 512;
 

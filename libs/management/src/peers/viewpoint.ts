@@ -6,14 +6,14 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { HttpRequest } from '../http/http.js';
 import { NodeRpc } from './node-rpc.js';
 
-export type ViewReader = (request: HttpRequest, detail?: unknown) => Promise<unknown>;
+export type ViewReader<View> = (request: HttpRequest, detail?: unknown) => Promise<View>;
 
 @Injectable()
 export class Viewpoint {
   constructor(@Inject(NodeRpc) private readonly rpc: NodeRpc) {}
 
   /** `read` must return no stored values, because it does not learn the caller's token. */
-  shareView(what: string, read: (detail: unknown) => unknown): ViewReader {
+  shareView<View>(what: string, read: (detail: unknown) => View | Promise<View>): ViewReader<View> {
     this.rpc.on(what, read);
     return async ({ headers: { 'x-cluster-viewpoint': wanted } }, detail) => {
       const node =
@@ -21,7 +21,9 @@ export class Viewpoint {
         this.rpc
           .listPeers()
           .find(({ name, status }) => status === 'up' && encodeURIComponent(name) === wanted);
-      return node ? this.rpc.ask(node.name, what, detail).catch(() => read(detail)) : read(detail);
+      return node
+        ? (this.rpc.ask(node.name, what, detail) as Promise<View>).catch(() => read(detail))
+        : read(detail);
     };
   }
 }

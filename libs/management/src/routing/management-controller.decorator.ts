@@ -2,6 +2,7 @@
 import {
   applyDecorators,
   Controller,
+  Inject,
   UseFilters,
   UseGuards,
   UseInterceptors,
@@ -11,11 +12,14 @@ import { AccessGuard } from '../access/access.guard.js';
 import { RequestGuard } from './request.guard.js';
 import { ProblemFilter } from '../http/problem.filter.js';
 import { ProblemInterceptor } from '../http/problem.interceptor.js';
+import { CALL_READER, CallReader } from './call-reader.js';
 
-/** @param path relative to the path of the module */
-export function ManagementController(path = ''): ClassDecorator {
+const injectReader: ClassDecorator = ({ prototype }) => Inject(CallReader)(prototype, CALL_READER);
+
+export function ManagementController(): ClassDecorator {
   return applyDecorators(
-    Controller({ path, version: VERSION_NEUTRAL }),
+    Controller({ version: VERSION_NEUTRAL }),
+    injectReader,
     UseGuards(AccessGuard, RequestGuard),
     UseInterceptors(ProblemInterceptor),
     UseFilters(ProblemFilter),

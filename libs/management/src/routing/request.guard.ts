@@ -7,7 +7,7 @@ import { Reflector } from '@nestjs/core';
 import type { Cluster } from '@nest-cluster/core';
 import { OWN_CLUSTER } from '@nest-cluster/core/internal';
 import { Joining } from '../events/joining.js';
-import { OPERATION, type OperationDescription } from '../openapi/operation.js';
+import { OPERATION, type Operation } from '../openapi/operation.js';
 import { incomingOf, type HttpRequest } from '../http/http.js';
 import { assertKnownConditions, assertKnownParameters } from '../http/input.js';
 import { badRequest, unavailable } from '../http/problem.js';
@@ -22,7 +22,7 @@ export class RequestGuard implements CanActivate {
   ) {}
 
   canActivate(context: ExecutionContext): boolean {
-    const call = this.reflector.get<OperationDescription | undefined>(OPERATION, context.getHandler());
+    const call = this.reflector.get<Operation | undefined>(OPERATION, context.getHandler());
     if (call === undefined) return true;
     const request = context.switchToHttp().getRequest<HttpRequest>();
     assertKnownParameters(request, Object.keys(call.query ?? {}));

@@ -1,16 +1,15 @@
 /** Rejects all requests below the management path that are no call. Registered last. */
 import { All, Inject, Req } from '@nestjs/common';
-import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import type { HttpRequest } from '../http/http.js';
-import { noCallAt } from '../http/input.js';
 import { ManagementController } from './management-controller.decorator.js';
+import { CallReader } from './call-reader.js';
 
 @ManagementController()
 export class UnknownRouteController {
-  constructor(@Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement) {}
+  constructor(@Inject(CallReader) private readonly calls: CallReader) {}
 
   @All('*rest')
   refuse(@Req() request: HttpRequest): never {
-    throw noCallAt(request, this.management.path);
+    throw this.calls.refuseRequest(request);
   }
 }

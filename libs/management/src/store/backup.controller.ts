@@ -1,7 +1,7 @@
 /** Export and import of the store (R8). */
 import { once } from 'node:events';
 import { pipeline } from 'node:stream/promises';
-import { Get, Inject, Post, Req, Res } from '@nestjs/common';
+import { Inject } from '@nestjs/common';
 import {
   ClusterStore,
   type StoreExportOptions,
@@ -11,24 +11,14 @@ import {
 import { asError, TextLogger } from '@nest-cluster/core/internal';
 import { bearerOf, ownTokenOf } from '../token.js';
 import { bodyHeadOf } from '../http/deferred-body.js';
-import { answer, incomingOf, takeOver, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { flagOf, oneOf, parameter } from '../http/input.js';
+import { incomingOf, takeOver, type HttpRequest, type HttpResponse } from '../http/http.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { badRequest, conflict, INTERNAL, problemOf, unavailable } from '../http/problem.js';
-import { Operation } from '../openapi/operation.js';
-import { backupOperations, EXPORT_TYPE } from '../openapi/store-operations.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { backupOperations as calls, EXPORT_TYPE } from '../openapi/store-operations.js';
 import { Spool } from './spool.js';
 import { AuditLog } from '../access/audit-log.js';
-
-/** Response to `GET /cluster/import`: the current or last import over HTTP on this node. */
-export interface ImportResponse extends StoreImportResult {
-  /** `none` before the first import. */
-  readonly state: 'none' | 'receiving' | 'verifying' | 'writing' | 'done' | 'failed';
-  /** Bytes of the file that have arrived. */
-  readonly bytes: number;
-  /** Why it has failed. */
-  readonly error: string | null;
-}
+import type { ImportResponse } from '../openapi/response-types.js';
 
 /** Each has a list of all keys. */
 const EXPORTS_MAX = 2;
@@ -49,15 +39,18 @@ export class BackupController {
     @Inject(ClusterStore) private readonly store: ClusterStore,
   ) {}
 
-  @Get('export')
-  @Operation(backupOperations.export)
-  async export(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+  @Route(calls.export)
+  async export({
+    request,
+    response,
+    query,
+  }: Input<typeof calls.export>): Promise<Answer<typeof calls.export>> {
     if (this.exports >= EXPORTS_MAX)
       throw unavailable(`this node sends ${EXPORTS_MAX} exports already; try again`);
     const options = {
-      prefix: parameter(request, 'prefix') ?? '',
-      includeTransient: flagOf(request, 'includeTransient'),
-      ownCopy: flagOf(request, 'ownCopy'),
+      prefix: query.prefix ?? '',
+      includeTransient: query.includeTransient,
+      ownCopy: query.ownCopy,
     };
     await this.audit.recordAction(request, { action: 'store.export', target: `${options.prefix}*` }, () =>
       this.sendExport(request, response, options),
@@ -89,21 +82,19 @@ export class BackupController {
     }
   }
 
-  @Get('import')
-  @Operation(backupOperations.progress)
-  show(@Res() response: HttpResponse): void {
-    answer(response, 200, { ...this.progress, bytes: this.spool.bytes } satisfies ImportResponse);
+  @Route(calls.progress)
+  show(): Answer<typeof calls.progress> {
+    return { ...this.progress, bytes: this.spool.bytes };
   }
 
-  @Post('import')
-  @Operation(backupOperations.import)
-  async import(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const prefix = parameter(request, 'prefix') ?? '';
+  @Route(calls.import)
+  async import({ request, query }: Input<typeof calls.import>): Promise<Answer<typeof calls.import>> {
+    const prefix = query.prefix ?? '';
     const options = {
-      existing: oneOf(request, 'existing', ['keep', 'replace']) ?? 'keep',
-      ...(flagOf(request, 'dryRun') && { dryRun: true }),
-      ...(flagOf(request, 'acceptEdits') && { acceptEdits: true }),
-      ...(flagOf(request, 'includeTransient') && { includeTransient: true }),
+      existing: query.existing,
+      ...(query.dryRun && { dryRun: true }),
+      ...(query.acceptEdits && { acceptEdits: true }),
+      ...(query.includeTransient && { includeTransient: true }),
     };
     assertNoForm(request);
     if (!['none', 'done', 'failed'].includes(this.progress.state))
@@ -115,13 +106,9 @@ export class BackupController {
         prefix,
         onProgress: ({ written }) => (details.written = written),
       });
-    answer(
-      response,
-      200,
-      await (options.dryRun
-        ? run()
-        : this.audit.recordAction(request, { action: 'store.import', target: `${prefix}*`, details }, run)),
-    );
+    return options.dryRun
+      ? run()
+      : this.audit.recordAction(request, { action: 'store.import', target: `${prefix}*`, details }, run);
   }
 
   private async runImport(request: HttpRequest, options: StoreImportOptions): Promise<StoreImportResult> {

@@ -1,17 +1,14 @@
 /** Entries of the store: pages of keys, and single entries. */
-import { Delete, Get, Inject, Put, Req, Res } from '@nestjs/common';
+import { Inject, Put, Req } from '@nestjs/common';
 import { ClusterError, ClusterStore } from '@nest-cluster/core';
 import { withoutClaim } from '@nest-cluster/core/internal';
-import { BodyReader } from '../http/body-reader.js';
-import { OpenTo } from '../access/open-to.decorator.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { assertNoEmptyKey, oneOf, pageOf, parameter, pathEnd, wholeNumber } from '../http/input.js';
+import { type HttpRequest, type HttpResponse } from '../http/http.js';
+import { assertNoEmptyKey } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
-import { Problem, badRequest, conditionFailed, methodNotAllowed } from '../http/problem.js';
-import { ACKS, TTL_MS_MAX, TYPED_DEPTH_MAX } from '../limits.js';
-import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
-import { Operation } from '../openapi/operation.js';
-import { keyOperations } from '../openapi/store-operations.js';
+import { Problem, badRequest, conditionFailed } from '../http/problem.js';
+import { TYPED_DEPTH_MAX } from '../limits.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { keyOperations as calls } from '../openapi/store-operations.js';
 import { writeEdit } from './key-edits.js';
 import { readTypedValue, typedValueOf } from './typed-value.js';
 import { StorePages } from './store-pages.js';
@@ -21,23 +18,12 @@ import { AuditLog } from '../access/audit-log.js';
 import { KeyMask } from '../access/key-mask.js';
 import { maySeeValues } from '../http/request-access.js';
 import { keyPage } from '../paging/key-page.js';
-import { folderPage, SEPARATORS } from '../paging/folder-page.js';
+import { folderPage } from '../paging/folder-page.js';
+import type { EntryResponse } from '../openapi/response-types.js';
+import { pageOf } from '../openapi/page-parameters.js';
+import { CallReader } from '../routing/call-reader.js';
 
-/** Response to `GET /cluster/keys/:key`. */
-export interface EntryResponse {
-  /** The key. */
-  readonly key: string;
-  /** Its value, as JSON. */
-  readonly value: unknown;
-  /** False if the value differs from the stored one: JSON cannot represent it, or it is truncated. */
-  readonly exact: boolean;
-  /** Milliseconds until it expires. Missing if it does not. */
-  readonly ttl?: number;
-  /** With `?typed=true`: identifies the value, for `?seen=` of a write. */
-  readonly digest?: string;
-}
-
-@ManagementController('keys')
+@ManagementController()
 export class KeysController {
   private readonly pages: StorePages;
 
@@ -45,85 +31,70 @@ export class KeysController {
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterStore) private readonly store: ClusterStore,
     @Inject(KeyMask) private readonly mask: KeyMask,
-    @Inject(BodyReader) private readonly bodies: BodyReader,
-    @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
+    @Inject(CallReader) private readonly reader: CallReader,
   ) {
     this.pages = new StorePages(store);
   }
 
-  @Get()
-  @OpenTo('readers')
-  @Operation(keyOperations.list)
-  async list(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+  @Route(calls.list)
+  async list({ request, query }: Input<typeof calls.list>): Promise<Answer<typeof calls.list>> {
     assertNoEmptyKey(request);
-    const { prefix, limit, after } = pageOf(request);
-    const separators = parameter(request, 'separators');
-    if (separators !== undefined && !SEPARATORS.test(separators))
-      throw badRequest('separators must be 1 to 8 ASCII characters, such as :/');
+    const { prefix, limit, after } = pageOf(query);
+    const { separators } = query;
     const masked =
       !maySeeValues(request) && this.mask.mayMatchSecrets(prefix)
         ? this.mask.maskKeys(this.store.keys())
         : undefined;
     if (separators !== undefined)
-      return answer(
-        response,
-        200,
-        await folderPage(masked ?? this.store.keys(), { prefix, separators, limit, after }),
-      );
-    answer(
-      response,
-      200,
-      await (masked ? keyPage(masked, prefix, limit, after) : this.pages.page(prefix, limit, after)),
-    );
+      return folderPage(masked ?? this.store.keys(), { prefix, separators, limit, after });
+    return masked ? keyPage(masked, prefix, limit, after) : this.pages.page(prefix, limit, after);
   }
 
-  @Delete()
-  @Operation(keyOperations.purge)
-  async purge(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+  @Route(calls.purge)
+  async purge({ request, query }: Input<typeof calls.purge>): Promise<Answer<typeof calls.purge>> {
     assertNoEmptyKey(request);
-    if (oneOf(request, 'all', ['true']) === undefined)
-      throw badRequest('this call deletes every key; say so with ?all=true');
-    const ack = oneOf(request, 'ack', ACKS) ?? 'quorum';
+    void query.all;
+    const { ack } = query;
     const deleted = this.store.ready ? this.store.size : 0;
     await this.audit.recordAction(
       request,
       { action: 'store.clear', target: '*', details: { keys: deleted } },
       () => this.store.clear({ ack }),
     );
-    answer(response, 200, { deleted });
+    return { deleted };
   }
 
-  @Put()
+  @Put('keys')
   put(@Req() request: HttpRequest): never {
     assertNoEmptyKey(request);
-    throw methodNotAllowed('PUT', 'GET, HEAD, DELETE');
+    throw this.reader.refuseRequest(request);
   }
 
-  @Get('*key')
-  @Operation(keyOperations.read)
-  async read(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const key = this.key(request);
+  @Route(calls.read)
+  async read({ response, path, query }: Input<typeof calls.read>): Promise<Answer<typeof calls.read>> {
+    const { key } = path;
     const ttl = this.ttlOf(key);
     const stored = this.store.isConditional(key) ? await this.current(key, response) : this.store.peek(key);
-    answer(response, 200, { key, ...formOf(request, stored), ...lifeOf(ttl) } satisfies EntryResponse);
+    return { key, ...formOf(stored, query.typed), ...lifeOf(ttl) };
   }
 
-  @Put('*key')
-  @Operation(keyOperations.write)
-  async write(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const key = this.key(request);
-    const ttl = wholeNumber(request, 'ttl', 1, TTL_MS_MAX);
-    const ack = oneOf(request, 'ack', ACKS) ?? 'quorum';
-    const keepsTtl = oneOf(request, 'keepTtl', ['true']) !== undefined;
+  @Route(calls.write)
+  async write({
+    request,
+    response,
+    path,
+    query,
+    readBody,
+  }: Input<typeof calls.write>): Promise<Answer<typeof calls.write>> {
+    const { key } = path;
+    const { ttl, ack, keepTtl: keepsTtl } = query;
     if (keepsTtl && ttl !== undefined)
       throw badRequest('ttl and keepTtl exclude each other; send one of them');
     const expected = conditionOf(request);
-    const seen = parameter(request, 'seen');
+    const { seen } = query;
     if (seen !== undefined && expected !== undefined)
       throw badRequest('seen and the headers with a condition exclude each other; send one of them');
-    const value = isTyped(request)
-      ? readTypedValue(await this.bodies.read(request, TYPED_DEPTH_MAX))
-      : await this.bodies.read(request);
+    const value = query.typed ? readTypedValue(await readBody(TYPED_DEPTH_MAX)) : await readBody();
     let life = lifeOf(ttl);
     const readLife = (): typeof life => (keepsTtl ? (life = lifeOf(this.ttlOf(key))) : life);
     await this.audit.recordAction(request, { action: 'key.write', target: key }, async () => {
@@ -132,15 +103,14 @@ export class KeysController {
       const write = () => this.store.set(key, value, { if: expected, ...readLife() });
       response.header('ETag', tagOf(await this.conditionally(key, write)));
     });
-    const written = isTyped(request) ? typedValueOf(value) : { value };
-    answer(response, 200, { key, ...written, exact: true, ...life } satisfies EntryResponse);
+    const written = query.typed ? typedValueOf(value) : { value };
+    return { key, ...written, exact: true, ...life };
   }
 
-  @Delete('*key')
-  @Operation(keyOperations.remove)
-  async remove(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const key = this.key(request);
-    const ack = oneOf(request, 'ack', ACKS) ?? 'quorum';
+  @Route(calls.remove)
+  async remove({ request, path, query }: Input<typeof calls.remove>): Promise<Answer<typeof calls.remove>> {
+    const { key } = path;
+    const { ack } = query;
     const expected = conditionOf(request);
     await this.audit.recordAction(request, { action: 'key.delete', target: key }, async () => {
       if (typeof expected === 'number')
@@ -148,7 +118,7 @@ export class KeysController {
       else if (!this.store.has(key) || !(await this.store.delete(key, withoutClaim({ ack }))))
         throw unknown(key);
     });
-    answer(response, 200, { key, deleted: true });
+    return { key, deleted: true };
   }
 
   /** The value that the leader has. Sets its revision as `ETag`. */
@@ -162,7 +132,7 @@ export class KeysController {
   /** If the condition fails, the response has the current revision. */
   private async conditionally<Result>(key: string, change: () => Promise<Result>): Promise<Result> {
     try {
-      return await change();
+      return change();
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== 'CLUSTER_CONDITION_FAILED') throw error;
       const { revision } = await this.store.read(key);
@@ -175,18 +145,10 @@ export class KeysController {
     if (ttl === undefined) throw unknown(key);
     return ttl;
   }
-
-  private key(request: HttpRequest): string {
-    return pathEnd(request, this.management.path, 'keys', 'key');
-  }
 }
 
-function isTyped(request: HttpRequest): boolean {
-  return oneOf(request, 'typed', ['true']) !== undefined;
-}
-
-function formOf(request: HttpRequest, stored: unknown): Pick<EntryResponse, 'value' | 'exact' | 'digest'> {
-  if (isTyped(request)) return { ...typedValueOf(stored), exact: true };
+function formOf(stored: unknown, isTyped = false): Pick<EntryResponse, 'value' | 'exact' | 'digest'> {
+  if (isTyped) return { ...typedValueOf(stored), exact: true };
   const { value, exact } = plainValue(stored);
   return { value, exact };
 }

@@ -5,24 +5,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterEvents, ClusterStore, type PartitionView } from '@nest-cluster/core';
 import { OWN_EVENTS } from '@nest-cluster/core/internal';
-
-/** Number of keys that the end of a partition changed on this node. */
-export interface PartitionReport {
-  /** Keys of other sides that were added. */
-  readonly merged: number;
-  /** Keys that several sides had changed. */
-  readonly conflicts: number;
-  /** Keys that were deleted. */
-  readonly deletes: number;
-  /** Keys that were dropped, because another side was kept. */
-  readonly dropped: number;
-}
-
-/** A partition, with its report once it is resolved. */
-export interface PartitionResponse extends PartitionView {
-  /** Null until the partition is resolved. */
-  readonly report: PartitionReport | null;
-}
+import type { PartitionReport, PartitionResponse } from '../openapi/response-types.js';
 
 @Injectable()
 export class PartitionReports {

@@ -1,47 +1,19 @@
 /** Manual recovery (P4): partitions, the preview of a choice, and the choice. */
-import { Get, Inject, Post, Req, Res } from '@nestjs/common';
+import { Inject } from '@nestjs/common';
 import { Cluster, ClusterStore, type ChangedEntry, type PartitionChoice } from '@nest-cluster/core';
-import { BodyReader } from '../http/body-reader.js';
 import { KeyMask } from '../access/key-mask.js';
 import { maySeeValues } from '../http/request-access.js';
-import { OpenTo } from '../access/open-to.decorator.js';
-import { answer, type HttpRequest, type HttpResponse } from '../http/http.js';
-import { fieldsOf, nameOf } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { Problem, badRequest } from '../http/problem.js';
 import { NODE_NAME_CHARS_MAX } from '../limits.js';
-import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
-import { Operation } from '../openapi/operation.js';
-import { partitionOperations } from '../openapi/store-operations.js';
-import { PartitionReports, type PartitionResponse } from './partition-reports.js';
+import { Route, type Answer, type Input } from '../routing/route.decorator.js';
+import { partitionOperations as calls } from '../openapi/store-operations.js';
+import { PartitionReports } from './partition-reports.js';
 import { plainValue } from '../http/plain-value.js';
 import { AuditLog } from '../access/audit-log.js';
+import type { DifferenceResponse, PartitionResponse } from '../openapi/response-types.js';
 
-/** Changes of one side since the partition. */
-export interface SideDifference {
-  /** Name of a node on that side, for `keep`. */
-  readonly side: string;
-  /** Keys that it wrote and this side does not have. */
-  readonly written: readonly string[];
-  /** Keys that it deleted and this side still has. */
-  readonly deleted: readonly string[];
-  /** Keys that both sides changed. */
-  readonly conflicts: readonly string[];
-  /** Total number of keys, even if the lists are truncated. */
-  readonly total: number;
-}
-
-/** Differences as seen by the responding node. Lists are truncated, totals are not. */
-export interface DifferenceResponse {
-  /** Id of the partition. */
-  readonly partition: string;
-  /** Changes of each other side. */
-  readonly sides: readonly SideDifference[];
-  /** Keys that changed only on this side. Keeping another side would drop these changes. */
-  readonly here: { readonly keys: readonly string[]; readonly total: number };
-}
-
-@ManagementController('partitions')
+@ManagementController()
 export class PartitionsController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
@@ -49,22 +21,16 @@ export class PartitionsController {
     @Inject(ClusterStore) private readonly store: ClusterStore,
     @Inject(PartitionReports) private readonly book: PartitionReports,
     @Inject(KeyMask) private readonly mask: KeyMask,
-    @Inject(BodyReader) private readonly bodies: BodyReader,
-    @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
   ) {}
 
-  @Get()
-  @OpenTo('readers')
-  @Operation(partitionOperations.list)
-  list(@Res() response: HttpResponse): void {
-    answer(response, 200, this.book.list());
+  @Route(calls.list)
+  list(): Answer<typeof calls.list> {
+    return this.book.list();
   }
 
-  @Get(':id/diff')
-  @OpenTo('readers')
-  @Operation(partitionOperations.diff)
-  async diff(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const { id } = this.find(this.id(request, 'diff'));
+  @Route(calls.diff)
+  async diff({ request, path }: Input<typeof calls.diff>): Promise<Answer<typeof calls.diff>> {
+    const { id } = this.find(path.id);
     const { partition, here, sides } = await this.store.diff(id);
     const { nodes, pastNodes } = this.cluster;
     const names = new Map([...pastNodes, ...nodes].map(({ incarnation, name }) => [incarnation, name]));
@@ -73,38 +39,38 @@ export class PartitionsController {
       here,
       sides: sides.map(({ side, ...changes }) => ({ side: names.get(side) ?? side, ...changes })),
     };
-    answer(response, 200, maySeeValues(request) ? difference : this.mask.maskKeysIn(difference));
+    return maySeeValues(request) ? difference : (this.mask.maskKeysIn(difference) as DifferenceResponse);
   }
 
-  @Get(':id/changes')
-  @Operation(partitionOperations.changes)
-  async changes(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const { id, sides } = this.find(this.id(request, 'changes'));
+  @Route(calls.changes)
+  async changes({ request, path }: Input<typeof calls.changes>): Promise<Answer<typeof calls.changes>> {
+    const { id, sides } = this.find(path.id);
     const { here, there } = await this.audit.recordAction(
       request,
       { action: 'partition.export', target: id },
       () => this.store.partitionChanges(id),
     );
-    answer(response, 200, { partition: id, sides, here: here.map(plainEntry), there: there.map(plainEntry) });
+    return { partition: id, sides, here: here.map(plainEntry), there: there.map(plainEntry) };
   }
 
-  @Get('dropped')
-  @Operation(partitionOperations.dropped)
-  async dropped(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
+  @Route(calls.dropped)
+  async dropped({ request }: Input<typeof calls.dropped>): Promise<Answer<typeof calls.dropped>> {
     const changes = await this.audit.recordAction(
       request,
       { action: 'partition.export', target: 'dropped' },
       () => this.store.droppedChanges(),
     );
-    const dropped = changes.map((each) => ({ ...each, entries: each.entries.map(plainEntry) }));
-    answer(response, 200, dropped);
+    return changes.map((each) => ({ ...each, entries: each.entries.map(plainEntry) }));
   }
 
-  @Post(':id/resolve')
-  @Operation(partitionOperations.resolve)
-  async resolve(@Req() request: HttpRequest, @Res() response: HttpResponse): Promise<void> {
-    const id = this.id(request, 'resolve');
-    const choice = choiceOf(await this.bodies.read(request));
+  @Route(calls.resolve)
+  async resolve({
+    request,
+    path,
+    readFields,
+  }: Input<typeof calls.resolve>): Promise<Answer<typeof calls.resolve>> {
+    const { id } = path;
+    const choice = choiceOf(await readFields());
     const partition = this.find(id);
     if (partition.state !== 'waiting')
       throw new Problem(
@@ -119,11 +85,7 @@ export class PartitionsController {
     );
     const { book } = this;
     const after = book.list().find((other) => other.id === id);
-    answer(response, 200, after ?? book.withReport({ ...partition, state: 'healed' }));
-  }
-
-  private id(request: HttpRequest, action: string): string {
-    return nameOf(request, this.management.path, 'partitions', action);
+    return after ?? book.withReport({ ...partition, state: 'healed' });
   }
 
   private find(id: string): PartitionResponse {
@@ -134,13 +96,16 @@ export class PartitionsController {
   }
 }
 
-function plainEntry({ key, value: stored, expiresAt }: ChangedEntry<unknown>): object {
+function plainEntry({
+  key,
+  value: stored,
+  expiresAt,
+}: ChangedEntry<unknown>): Answer<typeof calls.changes>['here'][number] {
   const { value, exact } = plainValue(stored ?? null);
   return { key, deleted: stored === undefined, value, exact, expiresAt };
 }
 
-function choiceOf(body: unknown): PartitionChoice {
-  const { choose, side } = fieldsOf(body, ['choose', 'side']);
+function choiceOf({ choose, side }: { readonly choose?: unknown; readonly side?: unknown }): PartitionChoice {
   if (choose === 'merge' && side !== undefined)
     throw badRequest('side belongs to keep; merge takes all sides');
   if (choose === 'merge') return { choose };

@@ -4,8 +4,9 @@
  */
 import type { ClusterStore } from '@nest-cluster/core';
 import { runtimeOf, type Cancel, type KeyIndex } from '@nest-cluster/core/internal';
-import { keyPage, type KeyPage } from '../paging/key-page.js';
+import { keyPage } from '../paging/key-page.js';
 import { SortedKeys } from '../paging/sorted-keys.js';
+import type { KeyPage } from '../openapi/response-types.js';
 
 /** Time without a further page after which the sorted keys are dropped, in milliseconds. */
 const IDLE_MS = 60_000;

@@ -1,6 +1,5 @@
 /** The handlers of schedules, each with its numbers. Its name and its numbers filter the list. */
-import type { ScheduleHandlerStatus } from '@nest-cluster/core';
-import type { ScheduleCountsResponse } from '@nest-cluster/management/internal';
+import type { ScheduleCountsResponse, HandlerResponse } from '@nest-cluster/management/internal';
 import type { Api } from './api.js';
 import { arrange, button, element, part, setText, show } from './dom.js';
 import { counted, duration, quantity } from './format.js';
@@ -22,7 +21,7 @@ export class HandlerList {
     part('handler-columns').prepend(...titles.map((title) => element('th', { scope: 'col' }, title)));
   }
 
-  draw(handlers: readonly ScheduleHandlerStatus[], counts: ScheduleCountsResponse | undefined): void {
+  draw(handlers: readonly HandlerResponse[], counts: ScheduleCountsResponse | undefined): void {
     show(part('handlers'), handlers.length > 0);
     arrange(
       part('schedule-handlers'),
@@ -79,13 +78,13 @@ export class HandlerList {
   }
 }
 
-function rankTrouble({ failing, isBlocked }: ScheduleHandlerStatus): number {
+function rankTrouble({ failing, isBlocked }: HandlerResponse): number {
   return failing > 0 ? 2 : Number(isBlocked);
 }
 
 /** No index knows this number. The count has a limit, and leaves out the handlers that the filter does. */
 function countRetrying(
-  { name, schedules }: ScheduleHandlerStatus,
+  { name, schedules }: HandlerResponse,
   counts: ScheduleCountsResponse | undefined,
 ): string {
   const own = counts?.handlers.find((each) => each.name === name);
@@ -93,7 +92,7 @@ function countRetrying(
   return quantity(own.states.retrying) + (counts?.isPartial && own === counts.handlers.at(-1) ? '+' : '');
 }
 
-function fillRow(row: Element, handler: ScheduleHandlerStatus, retrying: string): void {
+function fillRow(row: Element, handler: HandlerResponse, retrying: string): void {
   const { name, schedules, due, runners, running, failing, isBlocked, isPaused, waitingSince } = handler;
   const waitMs = waitingSince ? Date.now() - waitingSince : 0;
   const find = (selector: string): Element => row.querySelector(selector) as Element;

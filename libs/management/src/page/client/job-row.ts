@@ -1,6 +1,5 @@
 /** One job or schedule in one line. A click on its name opens its data, its error with the stack, and its last runs. */
-import type { ScheduleHandlerStatus } from '@nest-cluster/core';
-import type { CronResponse } from '@nest-cluster/management/internal';
+import type { CronResponse, HandlerResponse } from '@nest-cluster/management/internal';
 import { arrange, button, element, setText, show } from './dom.js';
 import { counted, dateTime, describeRecurrence, duration, named } from './format.js';
 import { explainDelay } from './lateness.js';
@@ -78,10 +77,7 @@ export function fillJobRow(
   row: Element,
   job: ShownJob,
   now: number,
-  {
-    isSelected,
-    handler,
-  }: { readonly isSelected: boolean; readonly handler: ScheduleHandlerStatus | undefined },
+  { isSelected, handler }: { readonly isSelected: boolean; readonly handler: HandlerResponse | undefined },
 ): void {
   const { history, next, running, nodes } = job;
   const [latest] = history;

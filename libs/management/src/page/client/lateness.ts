@@ -1,6 +1,5 @@
 /** Why a job or a schedule is late, as far as the numbers of its handler show that. */
-import type { ScheduleHandlerStatus } from '@nest-cluster/core';
-import type { CronResponse } from '@nest-cluster/management/internal';
+import type { CronResponse, HandlerResponse } from '@nest-cluster/management/internal';
 import { duration, named, quantity } from './format.js';
 
 /** A shorter delay is usual, and the numbers of a handler are about as old, in milliseconds. */
@@ -9,10 +8,7 @@ const LATE_MS = 3_000;
 type Job = Pick<CronResponse, 'state' | 'next' | 'nodes' | 'running' | 'paused'> & {
   readonly at?: number | null;
 };
-type Handler = Pick<
-  ScheduleHandlerStatus,
-  'name' | 'runners' | 'running' | 'due' | 'concurrency' | 'isPaused'
->;
+type Handler = Pick<HandlerResponse, 'name' | 'runners' | 'running' | 'due' | 'concurrency' | 'isPaused'>;
 
 /** Empty unless it is late. */
 export function explainDelay(job: Job, handler: Handler | undefined, now: number): string {
