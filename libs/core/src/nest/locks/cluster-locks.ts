@@ -233,6 +233,22 @@ export class ClusterLocks {
     ];
   }
 
+  /** @internal For how many more milliseconds this lock, or without a key each lock, is withheld, because a lost node may hold it. */
+  measureWithholding(key?: string): number {
+    const { registers } = this.decisions;
+    const name = key === undefined ? ALL_LOCKS_BAR : barOf(nameOf(key));
+    const now = this.runtime.mono();
+    const bar = registers.peek(name);
+    return bar === undefined
+      ? 0
+      : Math.max(1, Math.ceil((registers.writtenAt(name) ?? now) + bar.ttlMs - now));
+  }
+
+  /** @internal The single locks that are withheld. */
+  listWithheld(): string[] {
+    return Array.from(this.decisions.registers.entries(barOf('lock')), ([key]) => key);
+  }
+
   /** Reads the counters, for metrics. */
   counters(): LockCounters {
     const held = this.claims.filter(({ state }) => state === 'holding').length;

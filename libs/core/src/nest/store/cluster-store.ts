@@ -273,6 +273,11 @@ export class ClusterStore extends ReadableStore {
     return (await this.turn.spend(result)) !== UNCHANGED;
   }
 
+  /** @internal True if this entry has `lifetime: 'node'`. */
+  isEphemeral(key: string): boolean {
+    return this.keySpace.isEphemeral(key);
+  }
+
   /** @internal True if this entry has a revision. */
   isConditional(key: string): boolean {
     return this.writes.current.isConditional(key);
