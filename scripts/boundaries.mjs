@@ -216,9 +216,9 @@ function brokenByName(from, { name, typesOnly }, isSpec, declared) {
   if (isSpec && own === TESTING && !['protocol', 'core'].includes(from.lib)) return undefined;
 
   if (isPage(from))
-    return (ours && typesOnly) || name === 'uplot'
+    return (ours && typesOnly) || ['preact', 'uplot'].includes(own)
       ? undefined
-      : 'the page runs in a browser, so it imports only types and its chart library';
+      : 'the page runs in a browser, so it imports only types, Preact and its chart library';
   if (from.lib === 'protocol') return 'protocol depends on nothing';
   if (from.lib === 'core') {
     const [room] = from.folders;
@@ -248,6 +248,7 @@ function brokenByName(from, { name, typesOnly }, isSpec, declared) {
 export function violations(files, declared) {
   const found = [];
   const graph = new Map();
+  const paths = new Set(files.map(({ path }) => path));
   for (const { path, text } of files) {
     const from = place(path);
     const isSpec = /\.(spec|fixture)\.[cm]?tsx?$/.test(path);
@@ -267,7 +268,8 @@ export function violations(files, declared) {
       let rule;
       if (used.name.startsWith('.') || used.name.startsWith('/')) {
         const target = posix.join(posix.dirname(path), used.name);
-        graph.get(path)?.push({ ...used, target: target.replace(/js$/, 'ts') });
+        const source = target.replace(/js$/, 'ts');
+        graph.get(path)?.push({ ...used, target: paths.has(`${source}x`) ? `${source}x` : source });
         const to = place(target);
         if (to.home === from.home) rule = from.top === 'libs' ? brokenInside(from, to, isSpec) : undefined;
         else if (target.startsWith('libs/')) rule = 'libs are imported by package name';

@@ -19,16 +19,20 @@ async function bundleFile(entry) {
     bundle: true,
     minify: true,
     target: 'es2022',
+    jsx: 'automatic',
+    jsxImportSource: 'preact',
     write: false,
   });
   return outputFiles[0].text;
 }
 
-const license = readText(createRequire(import.meta.url).resolve('uplot/LICENSE'));
+const { resolve } = createRequire(import.meta.url);
+const licenses = ['preact', 'uplot'].map(
+  (name) => `${name}:\n${readText(join(resolve(`${name}/package.json`), '../LICENSE'))}`,
+);
 const parts = {
-  MARKUP: readText(join(client, 'page.html')),
   STYLE: await bundleFile('page.css'),
-  SCRIPT: `/*! This script includes uPlot.\n${license}*/\n${await bundleFile('main.ts')}`,
+  SCRIPT: `/*! This script includes Preact and uPlot.\n${licenses.join('\n')}*/\n${await bundleFile('main.tsx')}`,
 };
 const lines = Object.entries(parts).map(
   ([name, text]) => `export const ${name}: string = ${JSON.stringify(text)};\n`,

@@ -56,6 +56,7 @@ import { Viewpoint } from './peers/viewpoint.js';
 import { decorateController } from './routing/decorate-controller.js';
 import { CallReader, OPERATIONS } from './routing/call-reader.js';
 import { listHandlers } from './openapi/operation.js';
+import { LeaveCheck } from './nodes/leave-check.js';
 
 /** Options from a factory. `path` and other settings of routes must be given directly. */
 export interface ManagementAsyncOptions extends ManagementRoutes {
@@ -159,6 +160,7 @@ function managementModule(
       ViewCache,
       PartitionReports,
       ClusterReport,
+      LeaveCheck,
       NodeCommands,
       EventHub,
       JobEvents,

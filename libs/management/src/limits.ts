@@ -27,3 +27,7 @@ export const JOB_STATES = [
   'disabled',
 ] as const;
 export const RUN_PERIODS = ['hour', 'day', 'week', 'month'] as const;
+export const CURSOR = /^[A-Za-z0-9_-]*$/;
+export const SEPARATORS = /^[ -~]{1,8}$/;
+/** All of these are safe integers. */
+export const REVISION_TAG = /^"([0-8]?[0-9]{1,15})"$/;

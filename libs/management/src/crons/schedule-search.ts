@@ -2,6 +2,7 @@
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import type { CronStatus } from '@nest-cluster/core';
 import { weighSchedule, type ScheduleSource } from './schedule-previews.js';
+import { compareTexts } from '../compare-texts.js';
 
 export interface ScheduleSearch {
   readonly handler: string | undefined;
@@ -42,6 +43,56 @@ export async function findSchedules(
     if (scanned > SCANNED_MAX) return { schedules: found, last: after };
     await yieldToLoop();
   }
+}
+
+/** Handlers that are asked at once. */
+const HANDLERS_AT_ONCE = 8;
+
+/** The beginnings of all ids that can stand for this name, in their order. An id is `handler/name`, and a name may have slashes too. */
+export function listIdsOf(name: string, handlers: readonly string[]): string[] {
+  const ids = handlers.flatMap((handler) =>
+    name.startsWith(`${handler}/`) ? [name, `${handler}/${name}`] : `${handler}/${name}`,
+  );
+  return ids.sort(compareTexts);
+}
+
+/** Asks the index once for each of the sorted `starts`, so the work does not grow with the schedules. `isWhole`: no longer id counts. */
+export async function findByStarts(
+  crons: Pick<ScheduleSource, 'listSchedules'>,
+  search: ScheduleSearch,
+  starts: readonly string[],
+  isWhole: boolean,
+): Promise<FoundSchedules> {
+  const { after = '', limit, prefix: wanted, matches } = search;
+  const open = starts.filter(
+    (start, at) =>
+      (start > after || after.startsWith(start)) &&
+      (isWhole || at === 0 || !start.startsWith(starts[at - 1] ?? '')),
+  );
+  const findPart = async (prefix: string): Promise<FoundSchedules> => {
+    const part = {
+      ...search,
+      handler: prefix.split('/', 1)[0],
+      prefix,
+      after: after >= prefix ? after : undefined,
+    };
+    if (!isWhole) return findSchedules(crons, part);
+    const { schedules } = await findSchedules(crons, { ...part, limit: 1, matches: undefined });
+    return {
+      schedules: schedules.filter((each) => each.id === prefix && (matches?.(each) ?? true)),
+      last: undefined,
+    };
+  };
+  const found: CronStatus[] = [];
+  for (let at = 0; at < open.length; at += HANDLERS_AT_ONCE)
+    for (const { schedules, last } of await Promise.all(
+      open.slice(at, at + HANDLERS_AT_ONCE).map(findPart),
+    )) {
+      found.push(...schedules.filter(({ id }) => id.startsWith(wanted)));
+      if (found.length > limit) return { schedules: found.slice(0, limit), last: found[limit - 1]?.id };
+      if (last !== undefined) return { schedules: found, last };
+    }
+  return { schedules: found, last: undefined };
 }
 
 /** A text that sorts shortly before all ids with this prefix. */

@@ -3,18 +3,23 @@ import { Inject } from '@nestjs/common';
 import { ClusterCrons, type CronStatus } from '@nest-cluster/core';
 import { findCronState, JobStatus, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { ManagementController } from '../routing/management-controller.decorator.js';
-import { notFound } from '../http/problem.js';
+import { badRequest, notFound } from '../http/problem.js';
 import { KEYS_PER_PAGE_MAX } from '../limits.js';
 import { Route, type Answer, type Input } from '../routing/route.decorator.js';
 import { scheduleOperations as calls } from '../openapi/operations.js';
-import { encodeCursor } from '../paging/key-page.js';
+import { encodeCursor, pageOf } from '../paging/key-page.js';
 import { responseOf } from './crons.controller.js';
 import { ScheduleCensus } from './schedule-census.js';
 import { abridgeData, createScheduleSource, previewOf, type ScheduleSource } from './schedule-previews.js';
-import { findSchedules, type FoundSchedules, type ScheduleSearch } from './schedule-search.js';
+import {
+  findByStarts,
+  findSchedules,
+  listIdsOf,
+  type FoundSchedules,
+  type ScheduleSearch,
+} from './schedule-search.js';
 import { AuditLog } from '../access/audit-log.js';
 import { maySeeValues } from '../http/request-access.js';
-import { pageOf } from '../openapi/page-parameters.js';
 
 @ManagementController()
 export class SchedulesController {
@@ -33,8 +38,7 @@ export class SchedulesController {
 
   @Route(calls.list)
   async list({ request, query }: Input<typeof calls.list>): Promise<Answer<typeof calls.list>> {
-    const search = searchOf(query);
-    const found = await (query.due ? this.findDue(search) : findSchedules(this.source, search));
+    const found = await this.find(query);
     const schedules = found.schedules.map((status) => ({
       ...responseOf(status, request),
       at: status.at,
@@ -58,6 +62,24 @@ export class SchedulesController {
       this.changeSchedule(id, action),
     );
     return { job: id, accepted: action };
+  }
+
+  private async find(query: Input<typeof calls.list>['query']): Promise<FoundSchedules> {
+    const search = searchOf(query);
+    const { due, name, namePrefix } = query;
+    if (name !== undefined && namePrefix !== undefined)
+      throw badRequest('name and namePrefix exclude each other; send one of them');
+    const text = name ?? namePrefix;
+    if (text === undefined) return due ? this.findDue(search) : findSchedules(this.source, search);
+    await this.status.awaitCopy();
+    const starts = listIdsOf(
+      text,
+      search.handler === undefined ? this.crons.handlers().map((each) => each.name) : [search.handler],
+    );
+    if (!due) return findByStarts(this.source, search, starts, name !== undefined);
+    const isNamed = ({ id }: CronStatus): boolean =>
+      starts.some((start) => (name === undefined ? id.startsWith(start) : id === start));
+    return this.findDue({ ...search, matches: (each) => isNamed(each) && (search.matches?.(each) ?? true) });
   }
 
   /** There is one page, because the head of a queue changes all the time. */
@@ -98,9 +120,13 @@ function searchOf(query: Input<typeof calls.list>['query']): ScheduleSearch {
   const { state } = query;
   const search = query.search?.toLowerCase() ?? '';
   const withPaused = state === 'failed' && query.withPaused === true;
+  const withFailing = query.withFailing === true && state === 'failed';
   const matches = (each: CronStatus): boolean =>
     each.id.toLowerCase().includes(search) &&
-    (!state || findCronState(each) === state || (withPaused && each.isPaused && each.failures > 0));
+    (!state ||
+      findCronState(each) === state ||
+      (withPaused && each.isPaused && each.failures > 0) ||
+      (withFailing && each.problem === 'failing'));
   return {
     ...pageOf(query),
     handler: query.handler,

@@ -23,6 +23,7 @@ const KEPT: readonly ClusterEventType[] = [
   'nodeDown',
   'stateChanged',
   'leaderChanged',
+  'leadershipLost',
   'partitionDetected',
   'partitionHealed',
   'storeReady',
@@ -40,6 +41,8 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
   private readonly subscriptions: (() => void)[] = [];
   /** Wall clock from which the history is complete. */
   private since: number;
+  /** The end of this node's last term. */
+  private termEnd: EventData | undefined;
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
@@ -53,6 +56,7 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
   ) {
     this.since = runtime.wall();
     joining.takeHistory = (told) => this.takeHistory(told);
+    rpc.onNews('termEnd', (end) => isRecord(end) && this.keepTermEnd(end));
     rpc.onNews('action', (action) => {
       if (!isRecord(action)) return;
       this.keepAction(action);
@@ -98,12 +102,22 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
     if (this.actions.push(action) > ACTIONS_MAX) this.actions.shift();
   }
 
+  private keepTermEnd(end: EventData): void {
+    const isKnown = this.kept.some(({ type, token }) => type === 'leadershipLost' && token === end['token']);
+    if (!isKnown && Number(end['at']) >= this.since) this.kept.push(end);
+    this.dropOldest();
+  }
+
   private keep(event: ClusterEvent): void {
     const data = eventData(event, this.cluster.isStarted ? this.cluster.self.name : '', this.mask);
     if (event.type === 'managementAction') {
       this.keepAction(data);
       return this.rpc.publishNews('action', data);
     }
+    if (event.type === 'leadershipLost') this.termEnd = data;
+    // After an outage, the others still read the lease of a term that has ended. Only its leader knows when, and could not tell them then.
+    if (event.type === 'leaderChanged' && event.leader && this.termEnd)
+      this.rpc.publishNews('termEnd', this.termEnd);
     if (isNews(this.kept, data)) this.kept.push(data);
     this.dropOldest();
   }

@@ -9,7 +9,7 @@ import { ListPages } from '../paging/list-pages.js';
 import { plainValue } from '../http/plain-value.js';
 import { runtimeOf } from '@nest-cluster/core/internal';
 import { maySeeValues } from '../http/request-access.js';
-import { pageOf } from '../openapi/page-parameters.js';
+import { pageOf } from '../paging/key-page.js';
 
 @ManagementController()
 export class GroupsController {

@@ -2,9 +2,7 @@
 import type { StoreRevision } from '@nest-cluster/core';
 import { incomingOf, type HttpRequest } from './http.js';
 import { badRequest } from './problem.js';
-
-/** All of these are safe integers. */
-export const REVISION_TAG = /^"([0-8]?[0-9]{1,15})"$/;
+import { REVISION_TAG } from '../limits.js';
 
 export function tagOf(revision: number): string {
   return `"${revision}"`;

@@ -10,7 +10,7 @@ import { lockOperations as calls } from '../openapi/operations.js';
 import { ListPages } from '../paging/list-pages.js';
 import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { AuditLog } from '../access/audit-log.js';
-import { pageOf } from '../openapi/page-parameters.js';
+import { pageOf } from '../paging/key-page.js';
 
 @ManagementController()
 export class LocksController {
@@ -21,7 +21,7 @@ export class LocksController {
     @Inject(ClusterLocks) private readonly held: ClusterLocks,
     @Inject(ClusterLeadership) private readonly leadership: Pick<ClusterLeadership, 'leader'>,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
-    @Inject(RUNTIME) runtime: Runtime,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.pages = new ListPages(
       runtime,
@@ -41,7 +41,17 @@ export class LocksController {
       const lock = known.get(key);
       return lock === undefined ? [] : [{ ...lock, waiting: waiting[index] ?? null }];
     });
-    return { locks, cursor, total };
+    const withheld = [
+      null,
+      ...this.held
+        .listWithheld()
+        .filter((key) => key.startsWith(prefix))
+        .slice(0, limit),
+    ].flatMap((key) => {
+      const ms = this.held.measureWithholding(key ?? undefined);
+      return ms > 0 ? { key, until: Math.ceil(this.runtime.wall() + ms) } : [];
+    });
+    return { locks, cursor, total, withheld };
   }
 
   @Route(calls.release)

@@ -5,10 +5,9 @@ import { ManagementController } from '../routing/management-controller.decorator
 import { notFound } from '../http/problem.js';
 import { Route, type Answer, type Input } from '../routing/route.decorator.js';
 import { electionOperations as calls } from '../openapi/operations.js';
-import { keyPage } from '../paging/key-page.js';
+import { keyPage, pageOf } from '../paging/key-page.js';
 import { NodeCommands } from './node-commands.js';
 import { AuditLog } from '../access/audit-log.js';
-import { pageOf } from '../openapi/page-parameters.js';
 
 @ManagementController()
 export class ElectionsController {

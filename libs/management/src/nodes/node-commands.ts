@@ -15,18 +15,18 @@ import {
   TextLogger,
 } from '@nest-cluster/core/internal';
 import { ADDRESS_CHARS_MAX } from '../limits.js';
-import { Problem, conflict, problemOf, unavailable } from '../http/problem.js';
+import { Problem, conflict, problemOf, unavailable, type ProblemCode } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
 import { NodeRpc } from '../peers/node-rpc.js';
 import type { ProblemBody } from '../openapi/response-types.js';
+import { LeaveCheck } from './leave-check.js';
 
 /** Delay of a command that closes links, in milliseconds, so its response arrives. */
 const RESPONSE_MS = 50;
 
 export type NodeCommand =
   | { readonly do: 'join'; readonly address: string | undefined }
-  | { readonly do: 'leave' }
-  | { readonly do: 'halt' }
+  | { readonly do: 'leave' | 'halt'; readonly ifHarmless?: boolean }
   /** Without an election: the leader of the cluster. */
   | { readonly do: 'stepDown'; readonly election?: string };
 
@@ -39,6 +39,7 @@ export class NodeCommands {
     @Inject(ClusterDiscovery) private readonly discovery: ClusterDiscovery,
     @Inject(ClusterLeadership)
     private readonly leadership: Pick<ClusterLeadership, 'stepDown' | 'elections' | 'election'>,
+    @Inject(LeaveCheck) private readonly check: LeaveCheck,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
@@ -67,10 +68,8 @@ export class NodeCommands {
       case 'stepDown':
         return this.stepDown(command.election);
       case 'leave':
-        if (!this.cluster.isMember) throw conflict('this node has already left');
-        return this.later('leave the cluster', () => this.cluster.leave());
       case 'halt':
-        return this.halt();
+        return this.end(command.do, command.ifHarmless);
     }
   }
 
@@ -92,19 +91,27 @@ export class NodeCommands {
     if (isLed) this.leadership.election(election).stepDown();
   }
 
-  private halt(): void {
-    const { halt } = this.management;
-    if (halt === undefined)
+  private async end(mode: 'leave' | 'halt', ifHarmless = false): Promise<void> {
+    const [what, act] =
+      mode === 'leave' ? ['leave the cluster', () => this.cluster.leave()] : ['halt', this.management.halt];
+    if (mode === 'leave' && !this.cluster.isMember) throw conflict('this node has already left');
+    if (act === undefined)
       throw conflict('halt is not allowed on this node; set allowHalt in its management options');
-    this.later('halt', halt);
-  }
-
-  private later(what: string, act: () => unknown): void {
+    const withdraw = this.check.noteIntent();
+    try {
+      if (ifHarmless) await this.check.assertHarmless(mode);
+    } catch (error) {
+      withdraw();
+      throw error;
+    }
     this.logger.warn(`this node was asked to ${what}`);
-    const run = async () => {
+    const run = async (): Promise<void> => {
       try {
         await act();
+        // A halt only begins the shutdown, and the node stays a member until the hooks of the application have run.
+        if (mode === 'leave') withdraw();
       } catch (error) {
+        withdraw();
         const { message, stack } = asError(error);
         this.logger.error(`this node could not ${what}: ${message}`, stack);
       }
@@ -132,11 +139,13 @@ function readCommand(detail: unknown): NodeCommand | undefined {
   const { do: what, address, election } = detail;
   if (what === 'join') return { do: what, address: typeof address === 'string' ? address : undefined };
   if (what === 'stepDown') return { do: what, ...(typeof election === 'string' && { election }) };
-  return what === 'leave' || what === 'halt' ? { do: what } : undefined;
+  return what === 'leave' || what === 'halt'
+    ? { do: what, ifHarmless: detail['ifHarmless'] === true }
+    : undefined;
 }
 
-function codeOf({ statusCode }: ProblemBody): 'CONFLICT' | 'UNAVAILABLE' {
-  return statusCode === 409 ? 'CONFLICT' : 'UNAVAILABLE';
+function codeOf({ statusCode }: ProblemBody): ProblemCode {
+  return statusCode === 409 ? 'CONFLICT' : statusCode === 412 ? 'CLUSTER_CONDITION_FAILED' : 'UNAVAILABLE';
 }
 
 function isProblem(value: unknown): value is ProblemBody {

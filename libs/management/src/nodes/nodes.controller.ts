@@ -57,9 +57,9 @@ export class NodesController {
   @Route(calls.end)
   async end({ request, path, query }: Input<typeof calls.end>): Promise<Answer<typeof calls.end>> {
     const node = path.name;
-    const { mode } = query;
+    const { mode, ifHarmless } = query;
     await this.audit.recordAction(request, { action: `node.${mode}`, target: node }, () =>
-      this.commands.send(node, { do: mode }),
+      this.commands.send(node, { do: mode, ...(ifHarmless && { ifHarmless }) }),
     );
     return { node, accepted: mode };
   }

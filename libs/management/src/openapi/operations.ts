@@ -95,10 +95,13 @@ export const nodeOperations = {
     route: 'nodes/:name',
     summary: 'Make a node leave the cluster, or end its application',
     path: nodeName,
-    query: { mode: byDefault('leave', choice('leave', 'halt')) },
+    query: {
+      mode: byDefault('leave', choice('leave', 'halt')),
+      ifHarmless: flag('the node refuses if the cluster would lose its quorum or its last node'),
+    },
     status: 202,
     answer: { description: 'the node has accepted the command', schema: answers.command },
-    errors: [404, 409, 503],
+    errors: [404, 409, 412, 503],
   },
 } satisfies Record<string, Operation>;
 
@@ -236,6 +239,13 @@ export const scheduleOperations = {
       state: choice(...JOB_STATES),
       withPaused: flag('with the state failed, also paused schedules whose last run has failed'),
       search: text('only those whose name contains this text, in any case'),
+      withFailing: flag(
+        'with the state failed, also schedules that keep failing, and run or wait for another attempt',
+      ),
+      name: text('only those with this whole name, or handler/name; fast among any number'),
+      namePrefix: text(
+        'only those whose name, or handler/name, begins with this text; fast among any number',
+      ),
     },
     answer: {
       description:

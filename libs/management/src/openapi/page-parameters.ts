@@ -1,6 +1,5 @@
 /** Parameters of calls that list in pages. */
-import { KEYS_PER_PAGE, KEYS_PER_PAGE_MAX } from '../limits.js';
-import { CURSOR, decodeCursor } from '../paging/key-page.js';
+import { CURSOR, KEYS_PER_PAGE, KEYS_PER_PAGE_MAX } from '../limits.js';
 import type { Parameter } from './operation.js';
 import { between, byDefault, formed, text } from './schema.js';
 
@@ -14,13 +13,3 @@ export const page = (prefix: string, limit: string) => ({
   limit: byDefault(KEYS_PER_PAGE, between(1, KEYS_PER_PAGE_MAX, limit)),
   cursor: cursorOf(CURSOR),
 });
-
-/** The requested page of a list. */
-export function pageOf(query: {
-  readonly limit: number;
-  readonly cursor?: string;
-  readonly prefix?: string;
-}): { prefix: string; limit: number; after: string | undefined } {
-  const { limit, cursor, prefix = '' } = query;
-  return { prefix, limit, after: cursor === undefined ? undefined : decodeCursor(cursor) };
-}

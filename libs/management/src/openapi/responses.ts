@@ -95,11 +95,16 @@ const nodeProperties = {
   view: orNull(view),
 };
 
-export const node = object(nodeProperties);
-export const nodeDetail = object({
-  ...nodeProperties,
-  links: list(object({ node: text(), bytesIn: whole(), bytesOut: whole() })),
-});
+const leaving = { leaving: flag('it is still up, but has begun to leave') };
+
+export const node = withOptional(object(nodeProperties), leaving);
+export const nodeDetail = withOptional(
+  object({
+    ...nodeProperties,
+    links: list(object({ node: text(), bytesIn: whole(), bytesOut: whole() })),
+  }),
+  leaving,
+);
 
 export const partition = object({
   id: text(),
@@ -182,6 +187,7 @@ const clusterParts = object({
 
 export const cluster = withOptional(clusterParts, {
   voters,
+  locksWithheldUntil: whole('no lock is granted before this time, because a lost node may still hold one'),
   joining: flag('the responding node is still joining, so its lists may be incomplete'),
 });
 
@@ -261,6 +267,12 @@ export const locks = object({
   ),
   cursor: orNull(text('cursor of the next page; null on the last one')),
   total: whole('number of held locks with the prefix'),
+  withheld: list(
+    object(
+      { key: orNull(text('null for all locks')), until: milliseconds },
+      'a lock that is not granted until then, because a lost node may still hold it',
+    ),
+  ),
 });
 
 export const history = object({

@@ -1,7 +1,5 @@
 /** Declarations of the calls for keys and partitions, with their parameters and responses. */
-import { ACKS, KEY_CHARS_MAX, NODE_NAME_CHARS_MAX, TTL_MS_MAX } from '../limits.js';
-import { REVISION_TAG } from '../http/preconditions.js';
-import { SEPARATORS } from '../paging/folder-page.js';
+import { ACKS, KEY_CHARS_MAX, NODE_NAME_CHARS_MAX, REVISION_TAG, SEPARATORS, TTL_MS_MAX } from '../limits.js';
 import * as answers from './responses.js';
 import type { Operation } from './operation.js';
 import { page } from './page-parameters.js';
@@ -94,7 +92,7 @@ export const keyOperations = {
     route: 'keys/*key',
     summary: 'Delete a key',
     path: key,
-    query: ack,
+    query: { ...ack, seen: text('deletes only if the value has this digest') },
     headers: ifMatch,
     answer: { description: 'the key is deleted', schema: answers.deletion },
     hasTag: true,

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { HttpResponse } from '../http/http.js';
 // `npm run build` makes this file from the folder `client`.
-import { MARKUP, SCRIPT, STYLE } from './bundle.generated.js';
+import { SCRIPT, STYLE } from './bundle.generated.js';
 
 interface Page {
   readonly document: string;
@@ -35,7 +35,7 @@ function makePage(): Page {
 <link rel="icon" href="data:,">
 <style>${STYLE}</style>
 </head>
-<body>${MARKUP}<script>${SCRIPT}</script>
+<body><script>${SCRIPT}</script>
 </body>
 </html>
 `;

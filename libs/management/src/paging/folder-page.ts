@@ -4,8 +4,6 @@ import { compareTexts } from '../compare-texts.js';
 import { encodeCursor, KEYS_PER_TURN } from './key-page.js';
 import type { KeyPage } from '../openapi/response-types.js';
 
-export const SEPARATORS = /^[ -~]{1,8}$/;
-
 interface FolderQuery {
   readonly prefix: string;
   readonly separators: string;

@@ -6,8 +6,6 @@ import { setImmediate as yieldToLoop } from 'node:timers/promises';
 import { compareTexts } from '../compare-texts.js';
 import type { KeyPage } from '../openapi/response-types.js';
 
-export const CURSOR = /^[A-Za-z0-9_-]*$/;
-
 /** Number of keys per turn of the event loop. */
 export const KEYS_PER_TURN = 5_000;
 
@@ -44,4 +42,14 @@ export function encodeCursor(key: string): string {
 
 export function decodeCursor(cursor: string): string {
   return Buffer.from(cursor, 'base64url').toString();
+}
+
+/** The requested page of a list. */
+export function pageOf(query: {
+  readonly limit: number;
+  readonly cursor?: string;
+  readonly prefix?: string;
+}): { prefix: string; limit: number; after: string | undefined } {
+  const { limit, cursor, prefix = '' } = query;
+  return { prefix, limit, after: cursor === undefined ? undefined : decodeCursor(cursor) };
 }

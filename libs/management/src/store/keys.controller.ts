@@ -1,6 +1,6 @@
 /** Entries of the store: pages of keys, and single entries. */
 import { Inject, Put, Req } from '@nestjs/common';
-import { ClusterError, ClusterStore } from '@nest-cluster/core';
+import { ClusterError, ClusterStore, type StoreRevision } from '@nest-cluster/core';
 import { withoutClaim } from '@nest-cluster/core/internal';
 import { type HttpRequest, type HttpResponse } from '../http/http.js';
 import { assertNoEmptyKey } from '../http/input.js';
@@ -9,7 +9,7 @@ import { Problem, badRequest, conditionFailed } from '../http/problem.js';
 import { TYPED_DEPTH_MAX } from '../limits.js';
 import { Route, type Answer, type Input } from '../routing/route.decorator.js';
 import { keyOperations as calls } from '../openapi/store-operations.js';
-import { writeEdit } from './key-edits.js';
+import { deleteSeen, writeEdit } from './key-edits.js';
 import { readTypedValue, typedValueOf } from './typed-value.js';
 import { StorePages } from './store-pages.js';
 import { plainValue } from '../http/plain-value.js';
@@ -17,10 +17,9 @@ import { conditionOf, tagOf } from '../http/preconditions.js';
 import { AuditLog } from '../access/audit-log.js';
 import { KeyMask } from '../access/key-mask.js';
 import { maySeeValues } from '../http/request-access.js';
-import { keyPage } from '../paging/key-page.js';
+import { keyPage, pageOf } from '../paging/key-page.js';
 import { folderPage } from '../paging/folder-page.js';
 import type { EntryResponse } from '../openapi/response-types.js';
-import { pageOf } from '../openapi/page-parameters.js';
 import { CallReader } from '../routing/call-reader.js';
 
 @ManagementController()
@@ -74,7 +73,8 @@ export class KeysController {
   async read({ response, path, query }: Input<typeof calls.read>): Promise<Answer<typeof calls.read>> {
     const { key } = path;
     const ttl = this.ttlOf(key);
-    const stored = this.store.isConditional(key) ? await this.current(key, response) : this.store.peek(key);
+    const hasRevision = this.store.isConditional(key) && !this.store.isEphemeral(key);
+    const stored = hasRevision ? await this.current(key, response) : this.store.peek(key);
     return { key, ...formOf(stored, query.typed), ...lifeOf(ttl) };
   }
 
@@ -90,10 +90,7 @@ export class KeysController {
     const { ttl, ack, keepTtl: keepsTtl } = query;
     if (keepsTtl && ttl !== undefined)
       throw badRequest('ttl and keepTtl exclude each other; send one of them');
-    const expected = conditionOf(request);
-    const { seen } = query;
-    if (seen !== undefined && expected !== undefined)
-      throw badRequest('seen and the headers with a condition exclude each other; send one of them');
+    const { expected, seen } = conditionsOf(request, query);
     const value = query.typed ? readTypedValue(await readBody(TYPED_DEPTH_MAX)) : await readBody();
     let life = lifeOf(ttl);
     const readLife = (): typeof life => (keepsTtl ? (life = lifeOf(this.ttlOf(key))) : life);
@@ -111,9 +108,11 @@ export class KeysController {
   async remove({ request, path, query }: Input<typeof calls.remove>): Promise<Answer<typeof calls.remove>> {
     const { key } = path;
     const { ack } = query;
-    const expected = conditionOf(request);
+    const { expected, seen } = conditionsOf(request, query);
     await this.audit.recordAction(request, { action: 'key.delete', target: key }, async () => {
-      if (typeof expected === 'number')
+      if (seen !== undefined) {
+        if (!(await deleteSeen(this.store, { key, seen, ack }))) throw unknown(key);
+      } else if (typeof expected === 'number')
         await this.conditionally(key, () => this.store.delete(key, { if: expected }));
       else if (!this.store.has(key) || !(await this.store.delete(key, withoutClaim({ ack }))))
         throw unknown(key);
@@ -145,6 +144,16 @@ export class KeysController {
     if (ttl === undefined) throw unknown(key);
     return ttl;
   }
+}
+
+function conditionsOf(
+  request: HttpRequest,
+  query: { readonly seen?: string },
+): { readonly expected?: StoreRevision; readonly seen?: string } {
+  const [expected, { seen }] = [conditionOf(request), query];
+  if (seen !== undefined && expected !== undefined)
+    throw badRequest('seen and the headers with a condition exclude each other; send one of them');
+  return { expected, seen };
 }
 
 function formOf(stored: unknown, isTyped = false): Pick<EntryResponse, 'value' | 'exact' | 'digest'> {

@@ -18,6 +18,7 @@ import type {
   ScheduleCountsResponse,
   SchedulesResponse,
 } from '@nest-cluster/management/internal';
+import { queryOf } from './route.js';
 import { untilReleased } from './pointer.js';
 import type { AccessToken } from './access-token.js';
 
@@ -25,8 +26,10 @@ import type { AccessToken } from './access-token.js';
 const ANSWER_MS = 10_000;
 const DOWNLOAD_MS = 120_000;
 const BACKUP_MS = 3_600_000;
+const LATE = 'the answer did not come in time; the node may be waiting for its engine, or for other nodes';
 const READS_MAX = 4;
 const UNAVAILABLE = [502, 503];
+export const CONDITION_FAILED = 412;
 
 export class CallError extends Error {
   constructor(
@@ -43,14 +46,7 @@ export class CallError extends Error {
   }
 }
 
-export interface WriteOptions {
-  /** Empty: no expiry. Undefined: the key keeps its expiry. */
-  readonly ttl: string | undefined;
-  readonly ack: string;
-  /** The digest of the value that may be replaced, or `absent`. */
-  readonly seen: string;
-}
-
+type Query = Readonly<Record<string, string>>;
 type Call = Omit<RequestInit, 'headers'> & { readonly headers?: Readonly<Record<string, string>> };
 
 export class Api {
@@ -69,35 +65,31 @@ export class Api {
   recovery = (mode: string) => this.call<ClusterResponse>('PUT', '', { recovery: mode });
   recover = (ended: readonly string[]) => this.call('POST', '/recover', { ended });
   join = (name: string) => this.call('POST', `/nodes/${segmentOf(name)}/join`);
-  end = (name: string, mode: string) => this.call('DELETE', `/nodes/${segmentOf(name)}?mode=${mode}`);
+  end = (name: string, mode: string, ifHarmless: boolean) =>
+    this.call('DELETE', `/nodes/${segmentOf(name)}?mode=${mode}${ifHarmless ? '&ifHarmless=true' : ''}`);
   history = () => this.call<HistoryResponse>('GET', '/history');
   load = (node: string, after: number) =>
-    this.call<LoadHistoryResponse>(
-      'GET',
-      `/load/history?${new URLSearchParams({ after: String(after), ...(node && { node }) })}`,
-    );
+    this.call<LoadHistoryResponse>('GET', `/load/history${queryOf({ after: String(after), node })}`);
   groups = () => this.call<GroupsResponse>('GET', '/groups');
-  locks = (prefix: string) =>
-    this.call<LocksResponse>('GET', `/locks${prefix && `?${new URLSearchParams({ prefix })}`}`);
+  locks = (prefix: string) => this.call<LocksResponse>('GET', `/locks${queryOf({ prefix })}`);
   releaseLock = (key: string, token: number) =>
     this.call('DELETE', `/locks/${segmentOf(key)}?fencingToken=${token}`);
   jobs = () => this.call<readonly CronResponse[]>('GET', '/crons');
-  schedules = (query: URLSearchParams) => this.call<SchedulesResponse>('GET', `/schedules?${query}`);
+  schedules = (query: Query) => this.call<SchedulesResponse>('GET', `/schedules${queryOf(query)}`);
   scheduleCounts = (handler: string) =>
-    this.call<ScheduleCountsResponse>(
-      'GET',
-      `/schedules/counts${handler && `?${new URLSearchParams({ handler })}`}`,
-    );
-  runs = (query: Record<string, string>) =>
-    this.call<RunsResponse>('GET', `/runs?${new URLSearchParams(query)}`);
-  runCounts = (query: string) => this.call<RunCountsResponse>('GET', `/runs/counts?${query}`);
+    this.call<ScheduleCountsResponse>('GET', `/schedules/counts${queryOf({ handler })}`);
+  runs = (query: Query) => this.call<RunsResponse>('GET', `/runs${queryOf(query)}`);
+  runCounts = (query: Query) => this.call<RunCountsResponse>('GET', `/runs/counts${queryOf(query)}`);
   changeJob = (kind: string, name: string, action: string) =>
     this.call('POST', `/${kind}/${segmentOf(name)}/${action}`);
   stepDown = () => this.call('DELETE', '/leader');
   elections = () => this.call<ElectionsResponse>('GET', '/elections');
   endElection = (name: string) => this.call('DELETE', `/elections/${segmentOf(name)}`);
   entry = (key: string) => this.call<EntryResponse>('GET', `${keyPath(key)}?typed=true`);
-  remove = (key: string) => this.call('DELETE', keyPath(key));
+  keys = (query: Query) => this.call<KeyPage>('GET', `/keys${queryOf(query)}`);
+  write = (key: string, json: string, query: Query) =>
+    this.callWithText<EntryResponse>('PUT', keyPath(key) + queryOf({ ...query, typed: 'true' }), json);
+  remove = (key: string, seen: string) => this.call('DELETE', keyPath(key) + queryOf({ seen }));
   purge = () => this.call<{ readonly deleted: number }>('DELETE', '/keys?all=true');
   difference = (id: string) => this.call<DifferenceResponse>('GET', `/partitions/${segmentOf(id)}/diff`);
   resolve = (id: string, choice: object) => this.call('POST', `/partitions/${segmentOf(id)}/resolve`, choice);
@@ -111,7 +103,7 @@ export class Api {
   }
 
   export = (prefix: string) =>
-    this.fetch(`/export${prefix && `?${new URLSearchParams({ prefix })}`}`, {
+    this.fetch(`/export${queryOf({ prefix })}`, {
       signal: AbortSignal.timeout(BACKUP_MS),
     });
   importProgress = () => this.call<ImportResponse>('GET', '/import');
@@ -122,26 +114,6 @@ export class Api {
     return (
       await this.fetch(`/import?${new URLSearchParams(query)}`, { method: 'POST', headers, body, signal })
     ).json();
-  }
-
-  keys(prefix: string, cursor: string | null): Promise<KeyPage> {
-    const query = new URLSearchParams({
-      prefix,
-      separators: ':/',
-      limit: '100',
-      ...(cursor !== null && { cursor }),
-    });
-    return this.call('GET', `/keys?${query}`);
-  }
-
-  write(key: string, json: string, { ttl, ack, seen }: WriteOptions): Promise<EntryResponse> {
-    const query = new URLSearchParams({
-      ack,
-      seen,
-      typed: 'true',
-      ...(ttl === undefined ? { keepTtl: 'true' } : ttl !== '' && { ttl }),
-    });
-    return this.callWithText('PUT', `${keyPath(key)}?${query}`, json);
   }
 
   /** The event stream, starting after `lastId`. */
@@ -201,7 +173,8 @@ export class Api {
       const response = await fetch(this.base + path, { ...request, headers, cache: 'no-store' }).catch(
         () => undefined,
       );
-      if (response === undefined) throw new CallError(0, 'the node cannot be reached');
+      if (response === undefined)
+        throw new CallError(0, request.signal?.aborted ? LATE : 'the node cannot be reached');
       if (--left === 0 || !this.viewpoint || !UNAVAILABLE.includes(response.status)) return response;
     }
   }

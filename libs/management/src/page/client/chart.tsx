@@ -1,7 +1,8 @@
 /** One chart over time. Its heading shows the latest values, or those under the pointer. */
-import uPlot from 'uplot';
 import type { LoadPoint } from '@nest-cluster/management/internal';
-import { element, setText } from './dom.js';
+import type { JSX } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import uPlot from 'uplot';
 import { clock } from './format.js';
 
 export interface ChartKind {
@@ -27,50 +28,60 @@ export interface Step {
 const FONT = '11px Arial, sans-serif';
 const TICKS_MS = [10, 30, 60, 120, 300, 600, 900, 1_800].map((seconds) => seconds * 1_000);
 
-export class Chart {
-  private readonly title = element('h3');
-  private readonly current = element('p', { class: 'current' });
-  private readonly frame = element('div', { class: 'plot', role: 'img' });
-  private readonly plot: uPlot;
-  private steps: readonly Step[] = [];
+export function Chart({
+  kind,
+  steps,
+  isOfAll,
+}: {
+  readonly kind: ChartKind;
+  readonly steps: readonly Step[];
+  readonly isOfAll: boolean;
+}): JSX.Element {
+  const { title, ofAll, lines, format } = kind;
+  const frame = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot>(undefined);
+  const [pointed, setPointed] = useState<number>();
+  const values = lines.map(({ measure }) => steps.map(({ point }) => point?.[measure] ?? null));
 
-  constructor(
-    private readonly kind: ChartKind,
-    parent: HTMLElement,
-  ) {
-    parent.append(element('div', { class: 'chart' }, this.title, this.current, this.frame));
-    const hooks = { setCursor: [({ cursor }: uPlot) => this.drawValues(cursor.idx)] };
-    this.plot = new uPlot({ ...optionsOf(kind), hooks }, [[], ...kind.lines.map(() => [])], this.frame);
-    new ResizeObserver(() => {
-      const { clientWidth: width, clientHeight: height } = this.frame;
-      if (width > 0) this.plot.setSize({ width, height });
-    }).observe(this.frame);
-  }
-
-  drawSteps(steps: readonly Step[], isOfAll: boolean): void {
-    const { title, ofAll, lines, format } = this.kind;
-    const values = lines.map(({ measure }) => steps.map(({ point }) => point?.[measure] ?? null));
-    this.steps = steps;
-    setText(this.title, isOfAll ? `${title}, ${ofAll}` : title);
-    this.frame.setAttribute(
-      'aria-label',
-      `${title}: at most ${format(Math.max(0, ...values.flat().map(Number)))}`,
+  useLayoutEffect(() => {
+    const parent = frame.current as HTMLElement;
+    const hooks = { setCursor: [({ cursor }: uPlot) => setPointed(cursor.idx ?? undefined)] };
+    const made = (plot.current = new uPlot(
+      { ...optionsOf(kind), hooks },
+      [[], ...lines.map(() => [])],
+      parent,
+    ));
+    const sizes = new ResizeObserver(
+      () =>
+        parent.clientWidth > 0 && made.setSize({ width: parent.clientWidth, height: parent.clientHeight }),
     );
-    this.plot.setData([steps.map(({ at }) => at), ...values]);
-    this.drawValues(this.plot.cursor.idx);
-  }
+    sizes.observe(parent);
+    return () => {
+      sizes.disconnect();
+      made.destroy();
+    };
+  }, [kind]);
+  useLayoutEffect(() => plot.current?.setData([steps.map(({ at }) => at), ...values]), [steps]);
 
-  private drawValues(index: number | null | undefined): void {
-    const { at, point } = this.steps.at(index ?? -1) ?? {};
-    const texts = this.kind.lines.flatMap(({ measure, label = '' }) => {
-      const value = point?.[measure] ?? null;
-      return value === null ? [] : `${label} ${this.kind.format(value)}`.trim();
-    });
-    setText(
-      this.current,
-      (texts.join(' · ') || '–') + (typeof index === 'number' && at ? ` at ${clock(at)}` : ''),
-    );
-  }
+  const { at, point } = steps.at(pointed ?? -1) ?? {};
+  const texts = lines.flatMap(({ measure, label = '' }) => {
+    const value = point?.[measure] ?? null;
+    return value === null ? [] : `${label} ${format(value)}`.trim();
+  });
+  return (
+    <div class="chart">
+      <h3>{isOfAll ? `${title}, ${ofAll}` : title}</h3>
+      <p class="current">
+        {(texts.join(' · ') || '–') + (pointed !== undefined && at ? ` at ${clock(at)}` : '')}
+      </p>
+      <div
+        ref={frame}
+        class="plot"
+        role="img"
+        aria-label={`${title}: at most ${format(Math.max(0, ...values.flat().map(Number)))}`}
+      />
+    </div>
+  );
 }
 
 function optionsOf({ lines, format, top }: ChartKind): uPlot.Options {

@@ -2,7 +2,7 @@
  * Problems of a cluster, most important first. Derived from the views of all nodes, without state or output.
  */
 import type { ClusterResponse, NodeResponse } from '@nest-cluster/management/internal';
-import { named } from './format.js';
+import { clock, counted, duration, named } from './format.js';
 
 /** Age after which a view is ignored, in milliseconds. */
 const STALE_MS = 6_000;
@@ -89,14 +89,10 @@ export function needsAttention({ status, replaced }: NodeResponse): boolean {
   return status !== 'up' && status !== 'left' && !replaced;
 }
 
-/** True if the cluster has a quorum, and would lose it without this node. */
-export function costsQuorum(
-  { name, role, up }: NodeResponse,
-  { engine, state, size, quorum, voters }: ClusterResponse,
-): boolean {
-  if (engine || state === 'red' || role !== 'member' || !up) return false;
-  const { list = [], margin } = voters ?? {};
-  return list.length > 0 ? margin === 0 && list.some((voter) => voter.name === name) : size.current <= quorum;
+/** A key of null stands for all locks. */
+export function describeWithheld(key: string | null, until: number, now: number): string {
+  const [subject, object] = key === null ? ['No lock is', 'one'] : [`The lock ${key} is not`, 'it'];
+  return `${subject} granted until ${clock(until)}, in ${duration(until - now)}, because a node that the cluster has lost may still hold ${object}.`;
 }
 
 export function lacksEngine({ warnings }: ClusterResponse): boolean {
@@ -131,6 +127,8 @@ export function diagnose(
       'nodes',
     );
   else if (cluster.leader === null) add('alarm', 'No node leads. Leader-only work does not run.');
+  if (cluster.locksWithheldUntil)
+    add('warning', describeWithheld(null, cluster.locksWithheldUntil, now), 'locks');
   const disputes = disagreements(nodes, now);
   for (const text of disputes) add('alarm', text, 'nodes');
   const waiting = cluster.partitions.filter((partition) => partition.state === 'waiting');
@@ -248,8 +246,11 @@ export function disagreements(nodes: readonly NodeResponse[], now: number): read
   );
   const texts: string[] = [];
   if (byLeader.size > 1) texts.push(`Nodes disagree on who leads. ${sentences(byLeader, 'leads')}`);
-  const bySize = groups(answering, ({ view }) => `${view?.size.current ?? 0} nodes`);
-  if (bySize.size > 1) texts.push(`Nodes disagree on who is there. ${sentences(bySize, 'are up')}`);
+  const bySize = groups(answering, ({ view }) => counted(view?.size.current ?? 0, 'node'));
+  if (bySize.size > 1)
+    texts.push(
+      `Nodes disagree on who is there. ${sentences(bySize, 'are up').replaceAll(', 1 node are', ', 1 node is')}`,
+    );
   return texts;
 }
 

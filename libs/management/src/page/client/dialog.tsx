@@ -1,99 +1,98 @@
-/** Modal dialogs: confirmations with their consequences, and the token. */
-import type { Credentials } from './access-token.js';
-import { button, element, part } from './dom.js';
+/** Modal dialogs. They are rendered like any other part, so their text follows the cluster, and they go when their subject does. */
+import { createPortal, type ComponentChildren, type JSX } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { Button, type ButtonProps } from './controls.js';
 
-export interface Question {
+const LISTED_MAX = 100;
+
+/** Without `close`, it cannot be dismissed. */
+export function Dialog({
+  title,
+  close,
+  children,
+}: {
   readonly title: string;
-  /** Paragraphs about the consequences. */
+  readonly close?: () => void;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const open = (): void => dialog.current?.showModal();
+  useLayoutEffect(open, []);
+  // Browsers ask only once whether Escape may close a dialog.
+  return createPortal(
+    <dialog
+      ref={dialog}
+      class="question"
+      aria-labelledby="question-title"
+      onCancel={(event) => close ?? event.preventDefault()}
+      onClose={close ?? open}
+    >
+      <h2 id="question-title">{title}</h2>
+      {children}
+    </dialog>,
+    document.body,
+  );
+}
+
+export interface QuestionProps {
+  readonly title: string;
+  /** Paragraphs about the consequences. Empty ones are left out. */
   readonly text: readonly string[];
   /** A list, for example of keys that will be lost. */
   readonly list?: readonly string[];
   readonly confirm: string;
   /** The action loses no data. */
   readonly isHarmless?: boolean;
+  readonly act: () => unknown;
 }
 
-/**
- * Resolves with true if it was confirmed. Escape and Cancel resolve with false. Cancel has the initial focus.
- */
-export function ask({ title, text, list = [], confirm, isHarmless = false }: Question): Promise<boolean> {
-  return new Promise((resolve) => {
-    const dialog = element('dialog', { 'aria-labelledby': 'question-title', class: 'question' });
-    let answer = false;
-    const cancel = button('Cancel', () => dialog.close(), { autofocus: true });
-    const agree = () => {
-      answer = true;
-      dialog.close();
-    };
-    const go = button(confirm, agree, { class: isHarmless ? 'primary' : 'danger' });
-    dialog.append(
-      element('h2', { id: 'question-title' }, title),
-      ...text.map((paragraph) => element('p', {}, paragraph)),
-      ...(list.length === 0
-        ? []
-        : [element('ul', { class: 'keys', tabindex: 0, 'aria-label': 'Keys' }, ...items(list))]),
-      element('div', { class: 'actions' }, cancel, go),
-    );
-    dialog.addEventListener('close', () => {
-      dialog.remove();
-      // The element that opened the dialog may be gone; otherwise the browser has restored its focus.
-      if (document.activeElement === document.body) part('main').focus({ preventScroll: true });
-      resolve(answer);
-    });
-    document.body.append(dialog);
-    dialog.showModal();
-  });
+/** Both answers call `close`. Cancel has the initial focus. */
+export function Question({
+  title,
+  text,
+  list = [],
+  confirm,
+  isHarmless,
+  act,
+  close,
+}: QuestionProps & { readonly close: (isConfirmed: boolean) => void }): JSX.Element {
+  const agree = (): void => {
+    close(true);
+    act();
+  };
+  return (
+    <Dialog title={title} close={() => close(false)}>
+      <div aria-live="polite">{text.map((paragraph) => paragraph && <p>{paragraph}</p>)}</div>
+      {list.length > 0 && (
+        <ul class="keys" tabindex={0} aria-label="Keys">
+          {list.slice(0, LISTED_MAX).map((name) => (
+            <li>{name}</li>
+          ))}
+          {list.length > LISTED_MAX && <li>and {list.length - LISTED_MAX} more</li>}
+        </ul>
+      )}
+      <div class="actions">
+        <Button autofocus act={() => close(false)}>
+          Cancel
+        </Button>
+        <Button class={isHarmless ? 'primary' : 'danger'} act={agree}>
+          {confirm}
+        </Button>
+      </div>
+    </Dialog>
+  );
 }
 
-/** Resolves with the entered tokens. `isGuarded`: the application wants one of its own. */
-export function askToken(why: string, known: Credentials, isGuarded: boolean): Promise<Credentials> {
-  return new Promise((resolve) => {
-    const input = tokenField('token', isGuarded ? known.token : '');
-    const second = tokenField('application-token', known.applicationToken);
-    const form = element(
-      'form',
-      { method: 'dialog' },
-      element('h2', { id: 'token-title' }, 'Sign in'),
-      element('p', {}, why),
-      element('label', { for: 'token' }, 'Management token'),
-      input,
-      ...(isGuarded
-        ? [element('label', { for: 'application-token' }, 'Bearer token of the application'), second]
-        : []),
-      element(
-        'div',
-        { class: 'actions' },
-        element('button', { type: 'submit', class: 'primary' }, 'Sign in'),
-      ),
-    );
-    const dialog = element('dialog', { 'aria-labelledby': 'token-title', class: 'question' }, form);
-    // The page does not work without a token. Browsers ask only once whether Escape may close a dialog.
-    dialog.addEventListener('cancel', (event) => event.preventDefault());
-    dialog.addEventListener('close', () => dialog.isConnected && dialog.showModal());
-    form.addEventListener('submit', (event) => {
-      event.preventDefault();
-      const token = input.value.trim();
-      const applicationToken = second.value.trim().replace(/^bearer +/i, '');
-      if (token === '' && applicationToken === '') return;
-      dialog.close();
-      dialog.remove();
-      resolve({ token, applicationToken });
-    });
-    document.body.append(dialog);
-    dialog.showModal();
-    input.focus();
-  });
-}
-
-/** A header cannot carry other characters than these. */
-function tokenField(id: string, value: string): HTMLInputElement {
-  return Object.assign(element('input', { type: 'password', id, autocomplete: 'off', pattern: '[ -~]*' }), {
-    value,
-  });
-}
-
-function items(names: readonly string[]): HTMLLIElement[] {
-  const shown = names.slice(0, 100).map((name) => element('li', {}, name));
-  if (names.length > shown.length) shown.push(element('li', {}, `and ${names.length - shown.length} more`));
-  return shown;
+/** A button that asks before it acts. */
+export function Confirm({
+  question,
+  ...button
+}: ButtonProps & { readonly question: QuestionProps }): JSX.Element {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <Button {...button} act={() => setOpen(true)} />
+      {isOpen && <Question {...question} close={() => setOpen(false)} />}
+    </>
+  );
 }

@@ -1,9 +1,6 @@
-/** The list of events, newest first. It is drawn at most once per frame. Screen readers announce no events about entries. */
-import { arrange, element, field, part, setText } from './dom.js';
+/** The last events of each kind, as lines of text. */
 import type { StreamedEvent } from './event-source.js';
 import { describeEvent } from './event-text.js';
-import { clock } from './format.js';
-import { bindField, currentView, parameterOf } from './route.js';
 
 type Kind = 'cluster' | 'problem' | 'job' | 'operator' | 'store';
 
@@ -34,13 +31,9 @@ export class EventLog {
   private lastId = 0;
   private lastAt = 0;
   /** The events after this time must be taken from the history, because no stream has brought them. */
-  private gapSince: number | undefined;
-  private isDue = false;
-
-  constructor() {
-    bindField('log-search', 'events', 'search');
-    part('log-store').addEventListener('change', () => this.drawSoon());
-  }
+  private gapSince: number | undefined = 0;
+  /** For screen readers, which announce no events about entries. */
+  spoken = '';
 
   get hasGap(): boolean {
     return this.gapSince !== undefined;
@@ -51,8 +44,7 @@ export class EventLog {
     const line = { id: ++this.lastId, at: event.at, kind: kindOf(event), text: describeEvent(event) };
     if (this.lines[line.kind].push(line) > SHOWN) this.lines[line.kind].shift();
     if (event.type !== 'page') this.lastAt = Math.max(this.lastAt, event.at);
-    if (line.kind !== 'store') setText(part('spoken'), line.text);
-    if (line.kind !== 'store' || field('log-store').checked) this.drawSoon();
+    if (line.kind !== 'store') this.spoken = line.text;
   }
 
   note(text: string): void {
@@ -74,30 +66,11 @@ export class EventLog {
       this.add(event);
   }
 
-  drawSoon(): void {
-    if (this.isDue || currentView() !== 'events') return;
-    this.isDue = true;
-    requestAnimationFrame(() => this.draw());
-  }
-
-  private draw(): void {
-    this.isDue = false;
-    const search = parameterOf('search').toLowerCase();
-    const hasStore = field('log-store').checked;
-    const shown = Object.values(this.lines)
+  /** The newest comes first. */
+  listLines(): readonly Line[] {
+    return Object.values(this.lines)
       .flat()
-      .filter(
-        ({ kind, text }) =>
-          (hasStore || kind !== 'store') && `${kind} ${text}`.toLowerCase().includes(search),
-      )
       .sort((one, other) => other.at - one.at || other.id - one.id);
-    arrange(
-      part('log'),
-      shown,
-      ({ id }) => String(id),
-      itemOf,
-      () => undefined,
-    );
   }
 }
 
@@ -113,17 +86,4 @@ function kindOf(event: StreamedEvent): Kind {
   return PROBLEMS.includes(event.type) || event['reason'] === 'failed' || event['state'] === 'red'
     ? 'problem'
     : 'cluster';
-}
-
-const DAY = new Intl.DateTimeFormat([], { month: 'short', day: 'numeric' });
-
-function itemOf({ at, kind, text }: Line): HTMLLIElement {
-  const time = element('time', { datetime: new Date(at).toISOString() }, `${DAY.format(at)} ${clock(at)}`);
-  return element(
-    'li',
-    { 'data-kind': kind },
-    time,
-    element('span', { class: 'badge' }, kind),
-    element('span', {}, text),
-  );
 }

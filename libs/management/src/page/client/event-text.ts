@@ -1,15 +1,20 @@
 /** Events in words. */
 import type { ManagementActionEvent } from '@nest-cluster/core';
 import type { StreamedEvent } from './event-source.js';
+import { counted } from './format.js';
 
 export function describeEvent(event: StreamedEvent): string {
   const omitted = Number(event['omitted'] ?? 0);
-  return sentenceOf(event) + (omitted > 0 ? ` (and ${omitted} more events of jobs at this time)` : '');
+  return (
+    sentenceOf(event) + (omitted > 0 ? ` (and ${counted(omitted, 'more event')} of jobs at this time)` : '')
+  );
 }
 
 function sentenceOf(event: StreamedEvent): string {
   const text = (name: string) => String(event[name]);
+  const count = (name: string, thing: string) => counted(Number(event[name]), thing);
   const node = nameOf(event['node']);
+  const were = event['missed'] === 1 ? 'was' : 'were';
   switch (event.type) {
     case 'page':
       return text('text');
@@ -34,17 +39,17 @@ function sentenceOf(event: StreamedEvent): string {
     case 'partitionDetected':
       return `the cluster was apart: ${sidesText(event['sides'])}${event['waiting'] === true ? '; a choice is needed' : ''}`;
     case 'partitionHealed':
-      return `a partition is over: ${text('merged')} keys taken, ${text('conflicts')} conflicts, ${text('deletes')} deletes, ${text('dropped')} dropped`;
+      return `a partition is over: ${count('merged', 'key')} taken, ${count('conflicts', 'conflict')}, ${count('deletes', 'delete')}, ${text('dropped')} dropped`;
     case 'storeWritten':
       return `${text('key')} was written by ${node}`;
     case 'storeDeleted':
-      return `${text('key')} ${event['reason'] === 'expired' ? 'expired' : `was deleted by ${node}`}`;
+      return `${text('key')} ${event['reason'] === 'expired' ? 'expired' : `was deleted${event['node'] === undefined ? '' : ` by ${node}`}`}`;
     case 'storeConnected':
       return `replication with ${node} runs`;
     case 'storeDisconnected':
       return `replication with ${node} has stopped`;
     case 'storeReady':
-      return `the store is ready: ${text('size')} keys`;
+      return `the store is ready: ${count('size', 'key')}`;
     case 'nameTaken':
       return `${nameOf(event['holder'])} is a living process of the same name; this node stays out`;
     case 'nameFreed':
@@ -52,18 +57,18 @@ function sentenceOf(event: StreamedEvent): string {
     case 'quorumRaised':
       return `${text('nodes')} nodes are up, but size is ${text('size')}; the quorum is ${text('quorum')} votes now`;
     case 'decisionsLost':
-      return `decisions may be lost (${text('cause')}); ${text('conflicts')} conflicting keys`;
+      return `decisions may be lost (${text('cause')}); ${count('conflicts', 'conflicting key')}`;
     case 'groupJoined':
       return `a member on ${node} joined ${text('group')}`;
     case 'groupLeft':
       return `a member on ${node} left ${text('group')}`;
     case 'messagesMissed':
       if (event['missed'] === 0) return `${node} has begun to send its events to a new node`;
-      return `${text('missed')} messages of ${text('topic')} from ${node} were lost`;
+      return `${count('missed', 'message')} of ${text('topic')} from ${node} ${were} lost`;
     case 'cronFailed':
       return `the job ${text('job')} failed on ${text('teller')}, in attempt ${text('attempt')}${event['isRepeated'] === false ? ', its last' : ''}${event['error'] === undefined ? '' : `: ${text('error')}`}`;
     case 'cronMissed':
-      return `${text('missed')} runs of the job ${text('job')} were missed`;
+      return `${count('missed', 'run')} of the job ${text('job')} ${were} missed`;
     case 'cronInterrupted':
       return `the job ${text('job')} was interrupted on ${node}`;
     default:

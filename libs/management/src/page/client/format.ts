@@ -76,3 +76,8 @@ export function describeRecurrence({
     `every ${duration(Number(ms), Infinity)}${rest > 0 ? ` ${rest} ms` : ''}`,
   );
 }
+
+/** The folders of a key end with a colon or a slash. */
+export function foldersOf(key: string): string[] {
+  return key.match(/[^:/]*[:/]/gy) ?? [];
+}

@@ -1,12 +1,28 @@
 import type { CronResponse, SchedulesResponse } from '@nest-cluster/management/internal';
-import { countOf, queryOf } from './job-filter.js';
+import { countOf, describeResult, queryOf } from './job-filter.js';
 
 describe('the filters of the jobs view', () => {
   it('ask for nothing that needs a scan to find a failed or a named schedule among many', () => {
-    const filter = { state: 'failed', search: '42', handler: 'mail' };
-    expect(queryOf(filter, false)).toBe('handler=mail&search=42&state=failed&withPaused=true');
-    expect(queryOf(filter, true)).toBe('handler=mail&prefix=mail%2F42&failing=true');
-    expect(queryOf({ state: '', search: 'mail/42', handler: '' }, true)).toBe('prefix=mail%2F42');
+    const filter = { state: 'failed', search: '42', handler: 'mail', scans: false };
+    expect(queryOf(filter, false)).toEqual({
+      handler: 'mail',
+      search: '42',
+      state: 'failed',
+      withPaused: 'true',
+      withFailing: 'true',
+    });
+    expect(queryOf(filter, true)).toEqual({ handler: 'mail', namePrefix: '42', failing: 'true' });
+    expect(queryOf({ ...filter, state: '', handler: '', scans: true }, true)).toEqual({ search: '42' });
+  });
+
+  it.each([
+    [{ search: 'a' }, null, 1, true],
+    [{ search: 'a' }, 'more', 1, false],
+    [{ search: 'a' }, null, 2, false],
+    [{ search: 'a', due: 'true' }, null, 1, false],
+    [{ namePrefix: 'a' }, null, 1, false],
+  ])('deny a match only after a whole search: %j, cursor %s, page %d', (query, cursor, page, denies) => {
+    expect(describeResult(query, { schedules: [], cursor }, page).includes('No schedule')).toBe(denies);
   });
 
   it.each([

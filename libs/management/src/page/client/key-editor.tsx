@@ -1,206 +1,246 @@
-/** Editor for one key: reads, writes and deletes its value as JSON with types, and shows changes by others. */
+/**
+ * Editor for one key: reads, writes and deletes its value as JSON with types. It follows the stored value until the operator begins a draft.
+ * Save and Delete then name the value on which the draft is based, and the node refuses to replace any other.
+ */
 import type { EntryResponse } from '@nest-cluster/management/internal';
-import { CallError, type Api } from './api.js';
-import { ask } from './dialog.js';
-import { field, menu, part, setText, show } from './dom.js';
-import { clock } from './format.js';
-import { attempt, showToast } from './toast.js';
-import type { StreamedEvent } from './event-source.js';
+import type { JSX } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { CONDITION_FAILED } from './api.js';
+import { Button } from './controls.js';
+import { Question } from './dialog.js';
+import { dateTime, foldersOf } from './format.js';
+import { usePage } from './page-state.js';
+import { currentView, parameterOf, setParameters } from './route.js';
+import { useEntry } from './use-entry.js';
 
 const ABSENT = 'absent';
-const CONFLICT = 412;
+/** In place of a key that has no name yet. No key is empty. */
+const NEW = '';
 
-export class KeyEditor {
-  key: string | undefined;
-  /** The last value that was read or written, to detect edits. */
-  private held = '';
-  /** The digest of that value. The node refuses to replace any other. */
-  private seen = ABSENT;
-  /** The time to live that was last shown. Unless the user changes it, saving keeps the expiry. */
-  private heldTtl = '';
-  /** What was stored while the user was editing. */
-  private newer: EntryResponse | undefined;
-  /** The last event about the key, in words. */
-  private lastChange = '';
-  private unreadChanges = 0;
-  private isSaving = false;
-
-  constructor(
-    private readonly api: Api,
-    private readonly changed: () => void,
-  ) {
-    part('editor').addEventListener('submit', (event) => {
-      event.preventDefault();
-      if (!this.isSaving) void this.save();
-    });
-    part('delete-key').addEventListener('click', () => void this.remove());
-    part('reload-key').addEventListener('click', () => {
-      this.text.focus();
-      if (this.newer) this.take(this.newer);
-    });
-  }
-
-  create(prefix: string): void {
-    this.key = undefined;
-    this.show(prefix, true);
-    field('key').focus();
-  }
-
-  close(): void {
-    this.key = undefined;
-    show(part('editor'), false);
-    show(part('editor-hint'), true);
-  }
-
-  async open(key: string): Promise<void> {
-    this.key = key;
-    this.show(key, false);
-    part('editor-key').focus();
-    await this.refresh();
-  }
-
-  /** Shows a change of the open key. */
-  told(key: string, event: StreamedEvent): void {
-    if (key !== this.key) return;
-    const verb =
-      event.type === 'storeWritten' ? 'Changed' : event['reason'] === 'expired' ? 'Expired' : 'Deleted';
-    this.lastChange = `${verb} at ${clock(event.at)} by ${String(event['node'])}`;
-    if (event.type === 'storeWritten') void this.refresh();
-    else this.showGone(this.lastChange);
-  }
-
-  /** Reads the open key again, and keeps what the user has typed. A key that changes often causes one request at a time. */
-  async refresh(): Promise<void> {
-    if (this.unreadChanges++ > 0) return;
-    for (let { key } = this; key !== undefined; { key } = this) {
-      const changes = this.unreadChanges;
-      await this.read(key);
-      if (changes === this.unreadChanges) break;
-    }
-    this.unreadChanges = 0;
-  }
-
-  private async read(key: string): Promise<void> {
-    const { seen, lastChange } = this;
-    const entry = await this.api.entry(key).catch((error: CallError) => error);
-    // If a save has ended meanwhile, this may be the value from before it.
-    if (key !== this.key || seen !== this.seen) return;
-    if (entry instanceof Error)
-      return entry.status === 404 ? this.showGone(lastChange) : this.note(String(entry));
-    this.holdTtl(entry.ttl);
-    if (entry.digest === seen) this.showNewer(undefined);
-    else if (this.text.value === this.held) this.hold(entry);
-    else this.showNewer(entry);
-    this.note(this.newer ? `${lastChange || 'Changed'}, while you were editing` : lastChange);
-  }
-
-  private showGone(lastChange: string): void {
-    this.seen = ABSENT;
-    this.heldTtl = '';
-    setText(part('editor-expiry'), '');
-    this.showNewer(undefined);
-    this.note(/^(Expired|Deleted)/.test(lastChange) ? lastChange : 'This key is gone');
-  }
-
-  private async save(): Promise<void> {
-    const { key: open, seen } = this;
-    const key = open ?? field('key').value;
-    const json = compact(this.text.value);
-    if (key === '') return showToast('the key is missing', 'failed');
-    if (json === undefined) return showToast('the value is not JSON; text needs quotes', 'failed');
-    const typed = field('ttl').value;
-    const ttl = typed !== '' && typed === this.heldTtl ? undefined : typed;
-    this.isSaving = true;
-    try {
-      const entry = await this.api.write(key, json, { ttl, ack: menu('ack').value, seen });
-      showToast(`${key} was written`);
-      if (open === this.key) this.take(entry);
-    } catch (error) {
-      showToast(String(error), 'failed');
-      if (error instanceof CallError && error.status === CONFLICT) await this.showConflict(key, open);
-    }
-    this.isSaving = false;
-  }
-
-  private async showConflict(key: string, open: string | undefined): Promise<void> {
-    const entry = await this.api.entry(key).catch(() => undefined);
-    if (open !== this.key) return;
-    if (entry === undefined) return this.refresh();
-    this.showNewer(entry);
-    this.note(open === undefined ? 'This key exists, with this value' : 'The key has this value now');
-  }
-
-  private async remove(): Promise<void> {
-    const { key } = this;
-    if (key === undefined) return;
-    const question = { title: `Delete ${key}?`, text: ['It is deleted on every node.'], confirm: 'Delete' };
-    if (!(await ask(question))) return;
-    if (await attempt(`${key} was deleted`, () => this.api.remove(key))) this.changed();
-  }
-
-  /** Replaces all that the user has typed. */
-  private take(entry: EntryResponse): void {
-    this.key = entry.key;
-    this.show(entry.key, false);
-    this.hold(entry);
-    this.holdTtl(entry.ttl);
-    this.changed();
-  }
-
-  private show(key: string, isNew: boolean): void {
-    show(part('editor'), true);
-    show(part('editor-hint'), false);
-    show(part('key-field'), isNew);
-    show(part('editor-key'), !isNew);
-    show(part('delete-key'), !isNew);
-    field('key').value = key;
-    setText(part('editor-key'), key);
-    this.text.value = this.held = field('ttl').value = this.heldTtl = this.lastChange = '';
-    this.seen = ABSENT;
-    setText(part('editor-expiry'), '');
-    this.showNewer(undefined);
-    this.note('');
-  }
-
-  private hold(entry: EntryResponse): void {
-    this.text.value = this.held = textOf(entry);
-    this.seen = entry.digest ?? ABSENT;
-    this.showNewer(undefined);
-  }
-
-  private showNewer(entry: EntryResponse | undefined): void {
-    this.newer = entry;
-    setText(part('newer-value'), entry ? textOf(entry) : '');
-    for (const id of ['newer-value', 'reload-key']) show(part(id), entry !== undefined);
-  }
-
-  private holdTtl(ttl: number | undefined): void {
-    const text = String(ttl ?? '');
-    if (field('ttl').value === this.heldTtl) field('ttl').value = text;
-    this.heldTtl = text;
-    const expiry =
-      ttl === undefined ? undefined : new Date(Date.now() + ttl).toLocaleString([], { hour12: false });
-    setText(
-      part('editor-expiry'),
-      expiry === undefined
-        ? 'Does not expire.'
-        : `Expires on ${expiry}. Saving keeps that, unless you change or clear the time.`,
-    );
-  }
-
-  private note(text: string): void {
-    setText(part('editor-note'), text);
-  }
-
-  private get text(): HTMLTextAreaElement {
-    const text = part('value');
-    if (!(text instanceof HTMLTextAreaElement)) throw new Error('the page has no place for the value');
-    return text;
-  }
+/** A field that the operator has not changed is missing. */
+interface Draft {
+  readonly key: string;
+  readonly base: EntryResponse | undefined;
+  readonly name?: string;
+  readonly text?: string;
+  readonly ttl?: string;
+  /** The name of a new key that has turned out to exist. */
+  readonly taken?: string;
 }
 
-function textOf({ value }: EntryResponse): string {
-  return JSON.stringify(value, null, 2);
+export function KeyEditor({ isShown }: { readonly isShown: boolean }): JSX.Element {
+  const [kept, setDraft] = useState<Draft>();
+  const wanted = !isShown ? undefined : parameterOf('key') || (parameterOf('new') ? NEW : undefined);
+  const isUnsaved = kept !== undefined && isEdited(kept);
+  const key = isUnsaved ? kept.key : wanted;
+  useLayoutEffect(() => setDraft((draft) => (draft?.key === key ? draft : undefined)), [key]);
+  useLayoutEffect(() => {
+    const ask = (event: Event): void => void (isUnsaved && event.preventDefault());
+    addEventListener('beforeunload', ask);
+    return () => removeEventListener('beforeunload', ask);
+  }, [isUnsaved]);
+
+  if (key === undefined)
+    return (
+      <p id="editor-hint" class="small">
+        Choose a key to read or change its value.
+      </p>
+    );
+  const stay = (): void => setParameters({ key, new: key === NEW ? 'true' : '' }, 'replaceState');
+  return (
+    <>
+      <Form open={key} draft={kept?.key === key ? kept : undefined} setDraft={setDraft} />
+      {wanted !== undefined && wanted !== key && (
+        <Question
+          title="Drop the unsaved edit?"
+          text={[`What you have typed for ${key || 'the new key'} is not saved.`]}
+          confirm="Drop it"
+          act={() => setDraft(undefined)}
+          close={(isConfirmed) => isConfirmed || stay()}
+        />
+      )}
+    </>
+  );
+}
+
+interface FormProps {
+  readonly open: string;
+  readonly draft: Draft | undefined;
+  readonly setDraft: (change: (draft: Draft | undefined) => Draft | undefined) => void;
+}
+
+function Form({ open, draft, setDraft }: FormProps): JSX.Element {
+  const page = usePage();
+  const { data: stored, error, replace } = useEntry(open || draft?.taken);
+  const [isDeleting, setDeleting] = useState(false);
+  const isSaving = useRef(false);
+  const form = useRef<HTMLFormElement>(null);
+  const focus = (selector: string): void => form.current?.querySelector<HTMLElement>(selector)?.focus();
+  useLayoutEffect(() => focus('#key, #editor-key'), [open]);
+
+  const shown: Draft = draft ?? { key: open, base: stored?.last };
+  const { name = open || parameterOf('prefix'), text = textOf(shown.base) } = shown;
+  const { entry } = stored ?? {};
+  const isLoading = open !== NEW && stored === undefined;
+  const seen = (entry && shown.base?.digest) ?? ABSENT;
+  const newer = entry?.digest === shown.base?.digest ? undefined : entry;
+  const storedTtl = open === NEW ? '' : String(entry?.ttl ?? '');
+  const conflict =
+    open === NEW
+      ? 'This key exists, with this value'
+      : `${stored?.change || 'Changed'}, while you were editing`;
+  const edit = (change: Partial<Draft>): void => {
+    const next = { ...shown, ...change };
+    setDraft(() => (isEdited(next) || newer ? next : undefined));
+  };
+  /** What the operator has typed during a save stays. */
+  const take = (taken: EntryResponse, typed: Draft | undefined): void => {
+    setDraft((now) =>
+      now === typed || now?.key !== open
+        ? undefined
+        : { ...now, key: taken.key, base: taken, name: undefined },
+    );
+    if (open !== NEW) replace({ entry: taken, last: taken, change: '', readAt: Date.now() });
+    else if (currentView() === 'store')
+      setParameters({ prefix: foldersOf(taken.key).join(''), key: taken.key, new: '' }, 'replaceState');
+  };
+
+  const save = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const json = compact(text);
+    if (isSaving.current || isLoading) return;
+    if (name === '') return page.showToast('the key is missing', 'failed');
+    if (json === undefined) return page.showToast('the value is not JSON; text needs quotes', 'failed');
+    const ack = form.current?.querySelector('select')?.value ?? 'quorum';
+    const life: Record<string, string> =
+      shown.ttl === undefined && storedTtl ? { keepTtl: 'true' } : { ttl: shown.ttl ?? '' };
+    isSaving.current = true;
+    const refusal = await page.attempt(`${name} was written`, async () =>
+      take(await page.api.write(name, json, { ack, seen, ...life }), draft),
+    );
+    isSaving.current = false;
+    if (refusal?.status === CONDITION_FAILED) setDraft((now = shown) => ({ ...now, taken: name }));
+  };
+  const askToDelete = (): void => {
+    setDraft(() => shown);
+    setDeleting(true);
+  };
+  const remove = async (): Promise<void> => {
+    const refusal = await page.attempt(`${open} was deleted`, () => page.api.remove(open, seen));
+    if (refusal === undefined) setDraft((now) => (now?.key === open ? undefined : now));
+  };
+  const endQuestion = (isConfirmed: boolean): void => {
+    setDeleting(false);
+    if (!isConfirmed) edit({});
+  };
+
+  return (
+    <form id="editor" aria-label="Key" ref={form} onSubmit={(event) => void save(event)}>
+      {open === NEW ? (
+        <div id="key-field">
+          <label for="key">Key</label>
+          <input
+            id="key"
+            autocomplete="off"
+            spellcheck={false}
+            value={name}
+            onInput={({ currentTarget }) => edit({ name: currentTarget.value, taken: undefined })}
+          />
+        </div>
+      ) : (
+        <h3 id="editor-key" tabindex={-1}>
+          {open}
+        </h3>
+      )}
+      <label for="value">Value, as JSON</label>
+      <textarea
+        id="value"
+        rows={10}
+        spellcheck={false}
+        readOnly={isLoading}
+        value={text}
+        onInput={({ currentTarget }) => edit({ text: currentTarget.value })}
+      />
+      <p>
+        <span id="editor-note" role="status">
+          {error ?? (newer ? conflict : open && stored?.change)}
+        </span>{' '}
+        {newer && (
+          <Button id="reload-key" act={() => [focus('#value'), take(newer, draft)]}>
+            Take the new value
+          </Button>
+        )}
+      </p>
+      {newer && (
+        <pre id="newer-value" tabindex={0} role="group" aria-label="The stored value">
+          {textOf(newer)}
+        </pre>
+      )}
+      <div class="fields">
+        <div>
+          <label for="ttl">Expires after (ms)</label>
+          <input
+            id="ttl"
+            aria-describedby="editor-expiry"
+            inputmode="numeric"
+            pattern="[0-9]*"
+            size={8}
+            autocomplete="off"
+            readOnly={isLoading}
+            value={shown.ttl ?? storedTtl}
+            onInput={({ currentTarget: { value } }) => edit({ ttl: value === storedTtl ? undefined : value })}
+          />
+        </div>
+        <div class="of-mesh of-own-store">
+          <label for="ack">Acknowledged by</label>
+          <select id="ack">
+            {['quorum', 'all', 'local'].map((level) => (
+              <option>{level}</option>
+            ))}
+          </select>
+        </div>
+      </div>
+      <p id="editor-expiry" class="small">
+        {open &&
+          stored?.entry &&
+          (stored.entry.ttl === undefined
+            ? 'Does not expire.'
+            : `Expires on ${dateTime(stored.readAt + stored.entry.ttl)}. Saving keeps that, unless you change or clear the time.`)}
+      </p>
+      <div class="actions">
+        <button type="submit" class="primary" disabled={isLoading}>
+          Save
+        </button>
+        {open !== NEW && (
+          <Button id="delete-key" class="danger" disabled={isLoading} act={askToDelete}>
+            Delete…
+          </Button>
+        )}
+      </div>
+      {isDeleting && (
+        <Question
+          title={`Delete ${open}?`}
+          confirm="Delete"
+          act={remove}
+          close={endQuestion}
+          text={[
+            newer
+              ? 'It has changed since it was shown, so the node will refuse. Take the new value first.'
+              : 'It is deleted on every node.',
+            isEdited(shown) ? 'Your unsaved edit is dropped.' : '',
+          ]}
+        />
+      )}
+    </form>
+  );
+}
+
+function isEdited({ base, name, text, ttl }: Draft): boolean {
+  return name !== undefined || ttl !== undefined || (text !== undefined && text !== textOf(base));
+}
+
+function textOf(entry: EntryResponse | undefined): string {
+  return entry ? JSON.stringify(entry.value, null, 2) : '';
 }
 
 /** The JSON without its indentation; undefined for another text. The numbers stay as they were typed, so that the node can judge them. */

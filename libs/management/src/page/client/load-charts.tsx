@@ -1,11 +1,11 @@
-/** The load of the last hour, for all nodes or for a chosen one. */
-import type { NodeResponse } from '@nest-cluster/management/internal';
-import type { Api } from './api.js';
+/** The load of the last hour, for all nodes or for a chosen one, and the runs of that time. */
+import type { JSX } from 'preact';
 import { Chart, type ChartKind } from './chart.js';
-import { arrange, element, menu, part, setText } from './dom.js';
+import { Card, Menu } from './controls.js';
 import { bytes, clock, counted, quantity } from './format.js';
-import { LoadFeed, MINUTE_MS } from './load-feed.js';
-import { parameterOf, setParameters } from './route.js';
+import { NO_VALUES, useLoad } from './load-feed.js';
+import type { OfCluster } from './overview.js';
+import { addressOf, parameterOf } from './route.js';
 
 const rate = (value: number): string =>
   value < 10_000 ? `${quantity(value)}/s` : `${quantity(value / 1_000)}k/s`;
@@ -46,58 +46,67 @@ const KINDS: readonly ChartKind[] = [
   },
   { title: 'Memory', ofAll: 'largest node', lines: [{ measure: 'memoryBytes' }], format: bytes, top: 1e8 },
 ];
+const RUNS: ChartKind = {
+  title: 'In ten seconds',
+  ofAll: 'all nodes',
+  lines: [
+    { measure: 'runs', label: 'runs' },
+    { measure: 'failedRuns', label: 'failed', isBad: true },
+  ],
+  format: quantity,
+  top: 4,
+};
+const PERIODS = [
+  ['', 'Last hour'],
+  ['15', 'Last 15 minutes'],
+  ['5', 'Last 5 minutes'],
+] as const;
 
-export class LoadCharts {
-  private readonly charts = KINDS.map((kind) => new Chart(kind, part('load-charts')));
-  private feed: LoadFeed;
+export function LoadCharts({ cluster }: OfCluster): JSX.Element {
+  const node = parameterOf('node');
+  const { steps, error } = useLoad(node, Math.min(60, Number(parameterOf('minutes')) || 60));
+  const last = steps.at(-1)?.point;
+  const nodes = cluster.nodes.filter(({ up }) => up).map(({ name }) => [name, name] as const);
+  const head = [
+    <p id="load-text" class="small grow">
+      {error ?? (last ? `${node || counted(last.nodes, 'node')} reported at ${clock(last.at)}` : NO_VALUES)}
+    </p>,
+    <Menu
+      id="load-node"
+      parameter="node"
+      label="Nodes in the charts"
+      options={[['', 'All nodes'], ...nodes]}
+    />,
+    <Menu id="load-minutes" parameter="minutes" label="Time in the charts" options={PERIODS} />,
+  ];
+  return (
+    <Card id="load" title="Load" head={head}>
+      <div id="load-charts">
+        {KINDS.map((kind) => (
+          <Chart kind={kind} steps={steps} isOfAll={node === ''} />
+        ))}
+      </div>
+    </Card>
+  );
+}
 
-  constructor(private readonly api: Api) {
-    this.feed = new LoadFeed(api, '');
-    for (const name of ['node', 'minutes']) {
-      const choice = menu(`load-${name}`);
-      choice.addEventListener('change', () => setParameters({ [name]: choice.value }));
-    }
-    this.drawCharts();
-  }
-
-  drawMenus(nodes: readonly NodeResponse[]): void {
-    const names = new Set(['', ...nodes.filter(({ up }) => up).map(({ name }) => name), parameterOf('node')]);
-    arrange(
-      part('load-node'),
-      [...names],
-      String,
-      (value) => element('option', { value }, value || 'All nodes'),
-      () => undefined,
-    );
-    for (const name of ['node', 'minutes']) {
-      const choice = menu(`load-${name}`);
-      if (choice.value !== parameterOf(name)) choice.value = parameterOf(name);
-    }
-  }
-
-  async load(): Promise<void> {
-    if (parameterOf('node') !== this.feed.node) {
-      this.feed = new LoadFeed(this.api, parameterOf('node'));
-      this.drawCharts();
-    }
-    const { feed } = this;
-    try {
-      await feed.fetchSteps();
-      if (feed === this.feed) this.drawCharts();
-    } catch (error) {
-      if (feed === this.feed) setText(part('load-text'), String(error));
-    }
-  }
-
-  private drawCharts(): void {
-    const { last, node } = this.feed;
-    const steps = this.feed.listSteps(Number(parameterOf('minutes')) * MINUTE_MS || undefined);
-    setText(
-      part('load-text'),
-      last
-        ? `${node || counted(last.nodes, 'node')} reported at ${clock(last.at)}`
-        : 'The first values arrive within a few seconds.',
-    );
-    for (const chart of this.charts) chart.drawSteps(steps, node === '');
-  }
+export function RunChart(): JSX.Element {
+  const { steps, error } = useLoad('');
+  const sumOf = (measure: 'runs' | 'failedRuns'): number =>
+    steps.reduce((sum, { point }) => sum + (point?.[measure] ?? 0), 0);
+  const first = steps.find(({ point }) => point !== undefined);
+  const text =
+    first &&
+    `${counted(sumOf('runs'), 'run')} since ${clock(first.at).slice(0, 5)}, of which ${quantity(sumOf('failedRuns'))} failed`;
+  const head = [
+    <p id="runs-text" class="small grow">
+      {error ?? text ?? NO_VALUES}
+    </p>,
+    <a href={addressOf('events', { search: 'job' })}>Events</a>,
+  ];
+  return (
+    <Card id="runs" title="Runs" head={head}>
+      <Chart kind={RUNS} steps={steps} isOfAll />
+    </Card>
+  );
 }

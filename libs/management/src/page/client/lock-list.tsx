@@ -1,69 +1,133 @@
-/** The first page of held locks, with their age, the number of calls that wait, and a button that releases them. */
+/** The first pages of the held locks, of the elections by name, and of the groups. */
 import type { LocksResponse } from '@nest-cluster/management/internal';
-import type { Api } from './api.js';
-import { ask } from './dialog.js';
-import { arrange, button, element, part, setText, show } from './dom.js';
-import { counted, duration } from './format.js';
-import { attempt } from './toast.js';
-import { bindField, parameterOf } from './route.js';
+import type { JSX } from 'preact';
+import { Button, Card, cellsOf, Columns, Scroll, SearchField } from './controls.js';
+import { describeWithheld } from './diagnosis.js';
+import { Confirm } from './dialog.js';
+import { counted, duration, named } from './format.js';
+import { usePage } from './page-state.js';
+import { parameterOf } from './route.js';
+import { useQuery } from './use-query.js';
 
-export class LockList {
-  constructor(private readonly api: Api) {
-    bindField('lock-prefix', 'locks', 'prefix');
-  }
+export function LocksView(): JSX.Element {
+  return (
+    <>
+      <Locks />
+      <div class="columns">
+        <Elections />
+        <Groups />
+      </div>
+    </>
+  );
+}
 
-  async load(): Promise<void> {
-    try {
-      const prefix = parameterOf('prefix');
-      const page = await this.api.locks(prefix);
-      if (prefix === parameterOf('prefix')) this.draw(page);
-    } catch (error) {
-      setText(part('lock-count'), String(error));
-    }
-  }
+function describeCount(total: number, shown: number, thing: string): string {
+  return counted(total, thing) + (shown < total ? `, ${shown} shown` : '');
+}
 
-  private draw({ locks, total }: LocksResponse): void {
-    const shown = locks.length < total ? `, ${locks.length} shown` : '';
-    setText(
-      part('lock-count'),
-      total === 0
-        ? `No ${parameterOf('prefix') && 'such '}lock is held.`
-        : `${counted(total, 'lock')}${shown}`,
-    );
-    show(part('lock-table'), total > 0);
-    arrange(
-      part('lock-rows'),
-      locks,
-      ({ key, token }) => `${token} ${key}`,
-      ({ key, holder, token }) =>
-        element(
-          'tr',
-          {},
-          element('th', { scope: 'row' }, key),
-          ...['Held by', 'Age', 'Waiting', 'Token'].map((label) => element('td', { 'data-label': label })),
-          element(
-            'td',
-            { class: 'changes' },
-            button('Release…', () => this.release(key, holder, token), {
-              class: 'danger',
-              'aria-label': `Release ${key}`,
-            }),
-          ),
-        ),
-      (row, { holder, ageMs, waiting, token }) => {
-        const texts = [holder, duration(ageMs), waiting === null ? '?' : String(waiting), String(token)];
-        for (const [index, text] of texts.entries()) setText(row.querySelectorAll('td').item(index), text);
-      },
-    );
-  }
+function Locks(): JSX.Element {
+  const { api, now } = usePage();
+  const prefix = parameterOf('prefix');
+  const { data, error } = useQuery(prefix, () => api.locks(prefix));
+  const { locks = [], total = 0, withheld = [] } = data ?? {};
+  const none = withheld.length > 0 ? 'No holder is known.' : `No ${prefix && 'such '}lock is held.`;
+  const head = [
+    <p id="lock-count" class="small grow" role="status">
+      {error ?? (data && (total === 0 ? none : describeCount(total, locks.length, 'lock')))}
+    </p>,
+    <SearchField id="lock-prefix" parameter="prefix" label="Locks that begin with" hint="Filter by prefix" />,
+  ];
+  return (
+    <Card id="locks" title="Locks" head={head}>
+      {withheld.map(({ key, until }) => (
+        <p class="withheld">{describeWithheld(key, until, now)}</p>
+      ))}
+      {total > 0 && (
+        <Scroll id="lock-table" label="Table of locks">
+          <table class="stacks">
+            <Columns titles={['Key', 'Held by', 'Age', 'Waiting', 'Token', 'Action']} />
+            <tbody id="lock-rows">
+              {locks.map((lock) => (
+                <LockRow key={`${lock.token} ${lock.key}`} lock={lock} />
+              ))}
+            </tbody>
+          </table>
+        </Scroll>
+      )}
+    </Card>
+  );
+}
 
-  private async release(key: string, holder: string, token: number): Promise<void> {
-    const text = [
+function LockRow({ lock }: { readonly lock: LocksResponse['locks'][number] }): JSX.Element {
+  const page = usePage();
+  const { key, holder, ageMs, waiting, token } = lock;
+  const question = {
+    title: `Release ${key}?`,
+    text: [
       `${holder} loses the lock, and the next call gets it at once.`,
       'Work that ignores its signal and its fencing token may then run beside the next holder.',
-    ];
-    if (!(await ask({ title: `Release ${key}?`, text, confirm: 'Release' }))) return;
-    await attempt(`${key} was released`, () => this.api.releaseLock(key, token));
-    await this.load();
-  }
+    ],
+    confirm: 'Release',
+    act: () => page.attempt(`${key} was released`, () => page.api.releaseLock(key, token)),
+  };
+  return (
+    <tr>
+      <th scope="row">{key}</th>
+      {cellsOf({ 'Held by': holder, Age: duration(ageMs), Waiting: waiting ?? '?', Token: token })}
+      <td class="changes">
+        <Confirm class="danger" aria-label={`Release ${key}`} question={question}>
+          Release…
+        </Confirm>
+      </td>
+    </tr>
+  );
+}
+
+function Elections(): JSX.Element | null {
+  const page = usePage();
+  const { data, error } = useQuery('elections', page.api.elections);
+  const stepDown = (name: string): unknown =>
+    page.attempt(`the leader of ${name} was asked to step down`, () => page.api.endElection(name));
+  return !data?.total ? null : (
+    <Card id="elections" title="Elections by name">
+      <p id="election-count" class="small" role="status">
+        {error ?? describeCount(data.total, data.elections.length, 'election')}
+      </p>
+      <ul class="lines" id="election-list">
+        {data.elections.map(({ name, leader }) => (
+          <li key={name} class="row">
+            <span class="grow">
+              {name}: {leader ?? 'no leader'}
+            </span>
+            {leader !== null && (
+              <Button class="changes" act={() => stepDown(name)}>
+                Step down
+              </Button>
+            )}
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+function Groups(): JSX.Element {
+  const { data, error } = useQuery('groups', usePage().api.groups);
+  const count =
+    data &&
+    (data.total === 0 ? 'No group has members.' : describeCount(data.total, data.groups.length, 'group'));
+  return (
+    <Card id="groups" title="Groups">
+      <p id="group-count" class="small" role="status">
+        {error ?? count}
+      </p>
+      <ul class="lines" id="group-list">
+        {data?.groups.map(({ group, size, nodes }) => (
+          <li key={group}>
+            {group}: {counted(size, 'member')} on {named(nodes)}
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
 }

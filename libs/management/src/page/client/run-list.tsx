@@ -1,14 +1,24 @@
 /** The history of runs, filtered by name, handler, result and period. */
 import type { RunsResponse } from '@nest-cluster/management/internal';
+import type { JSX } from 'preact';
 import type { Api } from './api.js';
-import { arrange, button, element, field, menu, part, setText, show } from './dom.js';
+import { Button, Card, Menu, SearchField, Switch } from './controls.js';
 import { dateTime, named } from './format.js';
+import type { JobSummary } from './job-summary.js';
+import { usePage } from './page-state.js';
 import { ResultChart } from './result-chart.js';
-import { addressOf, bindField, parameterOf, setParameters } from './route.js';
-import { RESULT_SIGNS, RUN_COLUMNS, runRow } from './run-row.js';
+import { addressOf, parameterOf, setParameters } from './route.js';
+import { RESULT_SIGNS, RunTable } from './run-table.js';
+import { POLL_MS, useQuery, useStateOf } from './use-query.js';
 
-const RUNS_PER_PAGE = 50;
 const PERIOD_HOURS: Readonly<Record<string, number>> = { hour: 1, day: 24, week: 7 * 24, month: 30 * 24 };
+const PERIODS = Object.entries({
+  '': 'Any time',
+  hour: 'Last hour',
+  day: 'Last 24 hours',
+  week: 'Last 7 days',
+  month: 'Last 30 days',
+});
 const GIVEN_UP = 'given up';
 /** A search may read thousands of runs, so the page rests so many times as long before it repeats one. */
 const REST_FACTOR = 20;
@@ -16,158 +26,118 @@ const REST_MAX_MS = 60_000;
 
 type FoundRuns = RunsResponse & { readonly isWholeName?: boolean };
 
-export class RunList {
-  private readonly chart: ResultChart;
-  /** The address that `cursors` belong to. */
-  private address = '';
+export function RunsView({
+  summary: { jobs = [], handlers = [] },
+}: {
+  readonly summary: JobSummary;
+}): JSX.Element {
+  const { api } = usePage();
+  const [name, handler, result] = [parameterOf('name'), parameterOf('handler'), parameterOf('result')];
   /** The cursors of the pages up to the current one. */
-  private cursors: string[] = [];
-  private next: string | null = null;
-  private request: Promise<unknown> | undefined;
-  private restsUntil = 0;
+  const [cursors, turnTo] = useStateOf<readonly string[]>(location.hash, []);
+  const pauseOf = (ms: number): number =>
+    Math.max(POLL_MS, name || result === GIVEN_UP ? Math.min(REST_FACTOR * ms, REST_MAX_MS) : 0);
+  const { data, last, error } = useQuery(
+    [location.hash, ...cursors].join(' '),
+    () => searchRuns(api, cursors.at(-1)),
+    pauseOf,
+  );
+  const { runs = [], cursor } = (error ? undefined : data) ?? {};
+  const methods = [...handlers, ...jobs].map((method) => [method.name, method.name] as const);
+  const head = [
+    <p id="history-text" class="small grow">
+      {error ? `The runs cannot be read: ${error}` : data ? describeSearch(data) : 'Searching…'}
+    </p>,
+    (last?.isWholeName || parameterOf('part')) && (
+      <Switch id="history-contains" parameter="part" label="also longer names" />
+    ),
+    cursors.length > 0 && (
+      <button type="button" id="history-newer" onClick={() => turnTo(cursors.slice(0, -1))}>
+        Newer
+      </button>
+    ),
+    last?.cursor && (
+      <button type="button" id="history-older" onClick={() => cursor && turnTo([...cursors, cursor])}>
+        Older
+      </button>
+    ),
+  ];
+  return (
+    <>
+      {last && (last.keptSince === null || last.notKept.length > 0) && (
+        <p id="history-off" class="card">
+          <strong>No history is kept{last.notKept.length > 0 && ` for ${named(last.notKept)}`}.</strong> To
+          switch it on, pass <code>keepRunsMs: '7d'</code> to a job, to a handler or to{' '}
+          <code>ClusterModule.forRoot()</code>, or set <code>CLUSTER_KEEP_RUNS_MS=7d</code> on all nodes.
+        </p>
+      )}
+      {last && (
+        <ResultChart handler={handler} period={parameterOf('period') || choosePeriod(last.keptSince)} />
+      )}
+      <div class="row">
+        <div id="history-results" class="row chips grow" role="group" aria-label="Filter by result">
+          {['', ...Object.keys(RESULT_SIGNS), GIVEN_UP].map((each) => (
+            <Button aria-pressed={each === result} act={() => setParameters({ result: each })}>
+              {each || 'all'}
+            </Button>
+          ))}
+        </div>
+        <Menu
+          id="history-handler"
+          parameter="handler"
+          label="Job or handler"
+          options={[['', 'All jobs and handlers'], ...methods]}
+        />
+        <Menu id="history-period" parameter="period" label="Started within" options={PERIODS} />
+        <SearchField
+          id="history-name"
+          parameter="name"
+          label="Whole name, or a part"
+          hint="Name, or a part"
+        />
+      </div>
+      <Card id="past-runs" title="Past runs" head={head}>
+        {runs.length > 0 && <RunTable runs={runs} />}
+        {data?.runs.length === 0 && !error && data.searchedSince === undefined && (
+          <p id="history-none">
+            No past run matches.{' '}
+            <a href={addressOf('jobs', { handler, search: name })}>Look among those that wait or run</a>
+          </p>
+        )}
+      </Card>
+    </>
+  );
+}
 
-  constructor(private readonly api: Api) {
-    this.chart = new ResultChart(api);
-    bindField('history-name', 'runs', 'name');
-    for (const name of ['handler', 'period'])
-      menu(`history-${name}`).addEventListener('change', () =>
-        setParameters({ [name]: menu(`history-${name}`).value }),
-      );
-    part('history-contains').addEventListener('change', () =>
-      setParameters({ part: field('history-contains').checked ? 'true' : '' }),
-    );
-    part('history-newer').addEventListener('click', () => void this.load(this.cursors.slice(0, -1)));
-    part('history-older').addEventListener(
-      'click',
-      () => this.next && void this.load([...this.cursors, this.next]),
-    );
-    part('history-columns').append(...RUN_COLUMNS.map((title) => element('th', { scope: 'col' }, title)));
+/** A whole name comes first, because it is found at any age. The log and the other views show it as `handler/name`. */
+async function searchRuns(api: Api, cursor = ''): Promise<FoundRuns> {
+  const [text, result] = [parameterOf('name'), parameterOf('result')];
+  const hours = PERIOD_HOURS[parameterOf('period')];
+  const query = {
+    handler: parameterOf('handler'),
+    ...(result === GIVEN_UP ? { givenUp: 'true' } : { result }),
+    since: hours ? String(Date.now() - hours * 3_600_000) : '',
+    cursor,
+    limit: '50',
+  };
+  const search = text.trim();
+  const [, handler, name] = /^([^/]+)\/(.+)$/s.exec(search) ?? [];
+  const names = [...new Set([text, search])].map((each): Record<string, string> => ({ name: each }));
+  if (handler && name) names.push({ handler, name });
+  for (const whole of search && !parameterOf('part') ? names : []) {
+    const page = await api.runs({ ...query, ...whole });
+    if (page.runs.length > 0) return { ...page, isWholeName: true };
   }
+  return api.runs({ ...query, search });
+}
 
-  /** A slow search is not repeated before it has ended. */
-  refresh(): void {
-    const isNew = location.hash !== this.address;
-    this.address = location.hash;
-    if (isNew || (this.request === undefined && performance.now() >= this.restsUntil))
-      void this.load(isNew ? [] : this.cursors);
-  }
-
-  /** `methods`: the names of the jobs and handlers. */
-  drawFilters(methods: readonly string[]): void {
-    arrange(
-      part('history-results'),
-      ['', ...Object.keys(RESULT_SIGNS), GIVEN_UP],
-      String,
-      (result) => button(result || 'all', () => setParameters({ result })),
-      (made, result) => made.setAttribute('aria-pressed', String(result === parameterOf('result'))),
-    );
-    arrange(
-      menu('history-handler'),
-      [...new Set(['', ...methods, parameterOf('handler')])],
-      String,
-      (value) => element('option', { value }, value || 'All jobs and handlers'),
-      () => undefined,
-    );
-    for (const name of ['handler', 'period'])
-      if (menu(`history-${name}`).value !== parameterOf(name))
-        menu(`history-${name}`).value = parameterOf(name);
-  }
-
-  private async load(cursors: string[]): Promise<void> {
-    const begunAt = performance.now();
-    const request = (this.request = this.search(cursors.at(-1)).catch(String));
-    const page = await request;
-    if (request !== this.request) return;
-    this.request = undefined;
-    this.cursors = cursors;
-    const mayScan =
-      typeof page !== 'string' && (parameterOf('name') !== '' || parameterOf('result') === GIVEN_UP);
-    this.restsUntil = mayScan
-      ? begunAt + Math.min(REST_FACTOR * (performance.now() - begunAt), REST_MAX_MS)
-      : 0;
-    if (typeof page !== 'string') return this.draw(page);
-    this.drawRows({ runs: [], cursor: null });
-    show(part('history-none'), false);
-    setText(part('history-text'), `The runs cannot be read: ${page}`);
-  }
-
-  /** A whole name comes first, because it is found at any age. The log and the other views show it as `handler/name`. */
-  private async search(cursor: string | undefined): Promise<FoundRuns> {
-    const [text, result] = [parameterOf('name'), parameterOf('result')];
-    const hours = PERIOD_HOURS[parameterOf('period')];
-    const query = {
-      ...(parameterOf('handler') && { handler: parameterOf('handler') }),
-      ...(result === GIVEN_UP ? { givenUp: 'true' } : result && { result }),
-      ...(hours && { since: String(Date.now() - hours * 3_600_000) }),
-      ...(cursor && { cursor }),
-      limit: String(RUNS_PER_PAGE),
-    };
-    const search = text.trim();
-    const [, handler, name] = /^([^/]+)\/(.+)$/s.exec(search) ?? [];
-    const names = [...new Set([text, search])].map((each): Record<string, string> => ({ name: each }));
-    if (handler && name) names.push({ handler, name });
-    for (const whole of search && !parameterOf('part') ? names : []) {
-      const page = await this.api.runs({ ...query, ...whole });
-      if (page.runs.length > 0) return { ...page, isWholeName: true };
-    }
-    return this.api.runs({ ...query, ...(search && { search }) });
-  }
-
-  private draw(page: FoundRuns): void {
-    const { runs, keptSince, notKept, searchedSince, isWholeName = false } = page;
-    const sentences = [
-      parameterOf('name') && !isWholeName && `Names that contain “${parameterOf('name').trim()}”.`,
-      searchedSince && `Searched back to ${dateTime(searchedSince)}. Older searches on.`,
-      keptSince !== null && keptSince > (searchedSince ?? -1) && `Complete since ${dateTime(keptSince)}.`,
-    ];
-    setText(part('history-text'), sentences.filter(Boolean).join(' '));
-    field('history-contains').checked = parameterOf('part') !== '';
-    show(part('history-part'), isWholeName || parameterOf('part') !== '');
-    show(part('history-off'), keptSince === null || notKept.length > 0);
-    setText(
-      part('history-unkept'),
-      `No history is kept${notKept.length > 0 ? ` for ${named(notKept)}` : ''}.`,
-    );
-    show(part('history-none'), runs.length === 0 && searchedSince === undefined);
-    part('history-pending').setAttribute(
-      'href',
-      addressOf('jobs', { handler: parameterOf('handler'), search: parameterOf('name') }),
-    );
-    this.drawRows(page);
-    void this.chart.refresh(parameterOf('handler'), parameterOf('period') || choosePeriod(keptSince));
-  }
-
-  private drawRows({ runs, cursor }: Pick<RunsResponse, 'runs' | 'cursor'>): void {
-    this.next = cursor;
-    show(part('history-table'), runs.length > 0);
-    show(part('history-newer'), this.cursors.length > 0);
-    show(part('history-older'), cursor !== null);
-    arrange(
-      part('history-rows'),
-      runs,
-      (run) =>
-        JSON.stringify([
-          run.handler,
-          run.name,
-          run.scheduledAt,
-          run.startedAt,
-          run.attempt,
-          run.result,
-          run.isGivenUp,
-          run.durationMs,
-        ]),
-      runRow,
-      () => undefined,
-    );
-    // The names get the room of empty columns.
-    for (const at of RUN_COLUMNS.keys()) {
-      const cells = Array.from(
-        part('history-table').querySelectorAll<HTMLElement>(`tr > :nth-child(${at + 1})`),
-      );
-      const isUsed = cells.slice(1).some(({ textContent }) => textContent);
-      for (const cell of cells) show(cell, isUsed);
-    }
-  }
+function describeSearch({ keptSince, searchedSince, isWholeName }: FoundRuns): string {
+  const sentences = [
+    parameterOf('name') && !isWholeName && `Names that contain “${parameterOf('name').trim()}”.`,
+    searchedSince && `Searched back to ${dateTime(searchedSince)}. Older searches on.`,
+    keptSince !== null && keptSince > (searchedSince ?? -1) && `Complete since ${dateTime(keptSince)}.`,
+  ];
+  return sentences.filter(Boolean).join(' ');
 }
 
 /** A young history would fill only one bar of a week. */

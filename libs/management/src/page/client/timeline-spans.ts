@@ -45,10 +45,23 @@ function changes(events: Events, type: string, field: string, since: number, now
   const first = changed[0];
   if (first === undefined) return [];
   const starts = [
-    { at: since, what: nameOf(first['previous']) },
-    ...changed.map((event) => ({ at: Number(event['at']), what: nameOf(event[field]) })),
+    { at: since, value: first['previous'] },
+    ...changed.map((event) => ({ at: Number(event['at']), value: event[field] })),
   ];
-  return starts.map(({ at, what }, index) => ({ from: at, to: starts[index + 1]?.at ?? now, what }));
+  return starts.map(({ at, value }, index) => ({
+    from: at,
+    to: Math.min(starts[index + 1]?.at ?? now, findTermEnd(events, value)),
+    what: nameOf(value),
+  }));
+}
+
+/** A node may take another for the leader after that one has given up its term. */
+function findTermEnd(events: Events, leader: unknown): number {
+  const token: unknown = typeof leader === 'object' && leader && Reflect.get(leader, 'token');
+  return Number(
+    events.find((event) => event['type'] === 'leadershipLost' && event['token'] === token)?.['at'] ??
+      Infinity,
+  );
 }
 
 function missingNodes(events: Events, now: number, replaced: readonly string[]): readonly Span[] {

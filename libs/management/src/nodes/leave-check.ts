@@ -1,0 +1,53 @@
+/**
+ * Lets a node judge its own leave. It first notes its intent, and then asks all others for theirs. Of two nodes that are told to leave at the
+ * same time, at least one therefore counts the other.
+ */
+import { Inject, Injectable } from '@nestjs/common';
+import { Cluster, ClusterError } from '@nest-cluster/core';
+import { conditionFailed } from '../http/problem.js';
+import { NodeRpc } from '../peers/node-rpc.js';
+import { describeHarm } from './leave-harm.js';
+
+/** Shorter than the time for which another node waits for this one to accept a command, in milliseconds. */
+const ANSWER_MS = 1_000;
+/** The errors of a live node without this module, or with an earlier release of it. */
+const ANSWERED = ['CLUSTER_NO_HANDLER', 'CLUSTER_HANDLER_FAILED'];
+
+@Injectable()
+export class LeaveCheck {
+  private intents = 0;
+
+  constructor(
+    @Inject(Cluster) private readonly cluster: Cluster,
+    @Inject(NodeRpc) private readonly rpc: NodeRpc,
+  ) {
+    rpc.on('leaving', () => this.intents > 0 || !cluster.isMember);
+  }
+
+  /** Others count this node as leaving until the result is called. */
+  noteIntent(): () => void {
+    this.intents++;
+    return () => void this.intents--;
+  }
+
+  async assertHarmless(mode: 'leave' | 'halt'): Promise<void> {
+    const { cluster } = this;
+    const peers = cluster.nodes.filter(({ self, up, role }) => !self && up && role === 'member');
+    const going = await Promise.all(peers.map(async ({ name }) => (await this.isGoing(name)) && name));
+    const { engine, quorum, voters, leaving } = cluster;
+    const nodes = cluster.nodes.map((node) => ({
+      ...node,
+      leaving: going.includes(node.name) || leaving.has(node.incarnation),
+      replaced: false,
+    }));
+    const harm = describeHarm({ engine, quorum, voters, nodes }, cluster.self.name, mode);
+    if (harm !== undefined) throw conditionFailed(harm);
+  }
+
+  /** A node that does not answer may have crashed a moment ago. */
+  private isGoing(name: string): Promise<boolean> {
+    return this.rpc
+      .ask(name, 'leaving', null, ANSWER_MS)
+      .then(Boolean, (error: unknown) => !(error instanceof ClusterError && ANSWERED.includes(error.code)));
+  }
+}
