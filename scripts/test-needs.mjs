@@ -41,6 +41,8 @@ const NEEDS = {
   'test/application/': ['Linux', 'initdb', 'redis-server', 'a package registry'],
   'test/browser/': ['chromium-headless-shell'],
   'test/browser/cuts': ['root', 'ip', 'nft'],
+  'test/browser/incidents': ['Linux', 'initdb', 'pgbouncer', 'redis-server'],
+  'test/browser/many-schedules': ['initdb', 'pgbouncer', 'redis-server'],
   'test/browser/own-node': ['nginx'],
   'test/chaos/chaos': ['root', 'ip', 'nft', 'initdb', 'redis-server'],
   'test/cluster/demo-strategies': ['Linux', 'namespaces', 'nsd'],

@@ -39,9 +39,9 @@ describe('the page', () => {
     expect(await page.locator('#findings .note', { hasText: 'quorum' }).count()).toBe(0);
     await opened.show('Nodes');
     await opened.says('#picture-text', '3 nodes, and each sees all others.');
+    expect(await page.locator('#links line').count()).toBe(3);
     await opened.show('Locks');
     await opened.says('#group-list', 'page-caches: 3 members on n1@test, n2@test, n3@test');
-    expect(await page.locator('#links line').count()).toBe(3);
     expect(page.url()).toBe(node(1).address('/cluster/ui#/locks'));
     const loaded = await page.evaluate(() =>
       performance.getEntriesByType('resource').map(({ name }) => name),

@@ -102,9 +102,12 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
     if (this.actions.push(action) > ACTIONS_MAX) this.actions.shift();
   }
 
+  /** It is only news if this node has taken the term for begun after it had ended. */
   private keepTermEnd(end: EventData): void {
-    const isKnown = this.kept.some(({ type, token }) => type === 'leadershipLost' && token === end['token']);
-    if (!isKnown && Number(end['at']) >= this.since) this.kept.push(end);
+    const isOfTerm = ({ leader, token }: EventData): boolean =>
+      (isRecord(leader) ? leader['token'] : token) === end['token'];
+    const last = this.kept.findLast(isOfTerm);
+    if (last?.['type'] === 'leaderChanged' && Number(last['at']) > Number(end['at'])) this.kept.push(end);
     this.dropOldest();
   }
 
@@ -115,10 +118,12 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
       return this.rpc.publishNews('action', data);
     }
     if (event.type === 'leadershipLost') this.termEnd = data;
-    // After an outage, the others still read the lease of a term that has ended. Only its leader knows when, and could not tell them then.
-    if (event.type === 'leaderChanged' && event.leader && this.termEnd)
+    else if (isNews(this.kept, data)) this.kept.push(data);
+    // After an outage, nodes still read the lease of a term that has ended. Only its leader knows when, and could not tell them then.
+    if (event.type === 'leaderChanged' && event.leader && this.termEnd) {
       this.rpc.publishNews('termEnd', this.termEnd);
-    if (isNews(this.kept, data)) this.kept.push(data);
+      this.keepTermEnd(this.termEnd);
+    }
     this.dropOldest();
   }
 

@@ -51,7 +51,7 @@ export class LocksController {
       const ms = this.held.measureWithholding(key ?? undefined);
       return ms > 0 ? { key, until: Math.ceil(this.runtime.wall() + ms) } : [];
     });
-    return { locks, cursor, total, withheld };
+    return { locks, cursor, total, ...(withheld.length > 0 && { withheld }) };
   }
 
   @Route(calls.release)

@@ -34,13 +34,13 @@ export class LeaveCheck {
     const { cluster } = this;
     const peers = cluster.nodes.filter(({ self, up, role }) => !self && up && role === 'member');
     const going = await Promise.all(peers.map(async ({ name }) => (await this.isGoing(name)) && name));
-    const { engine, quorum, voters, leaving } = cluster;
+    const { engine, quorum, size, voters, leaving } = cluster;
     const nodes = cluster.nodes.map((node) => ({
       ...node,
       leaving: going.includes(node.name) || leaving.has(node.incarnation),
       replaced: false,
     }));
-    const harm = describeHarm({ engine, quorum, voters, nodes }, cluster.self.name, mode);
+    const harm = describeHarm({ engine, quorum, size, voters, nodes }, cluster.self.name, mode);
     if (harm !== undefined) throw conditionFailed(harm);
   }
 

@@ -1,7 +1,7 @@
 /** What the cluster loses when a node leaves or halts. The page shows it in its question, and the node judges by it, so this file is pure. */
 import type { ClusterResponse, NodeResponse } from '../openapi/response-types.js';
 
-export interface Seats extends Pick<ClusterResponse, 'engine' | 'quorum' | 'voters'> {
+export interface Seats extends Pick<ClusterResponse, 'engine' | 'quorum' | 'size' | 'voters'> {
   readonly nodes: readonly Pick<NodeResponse, 'name' | 'up' | 'role' | 'status' | 'leaving' | 'replaced'>[];
 }
 
@@ -9,7 +9,7 @@ const NAMES_MAX = 12;
 
 /** The harm and its undo, in words; undefined if the cluster goes on. Nodes that are leaving or suspect count as gone. */
 export function describeHarm(
-  { engine, quorum, voters, nodes }: Seats,
+  { engine, quorum, size, voters, nodes }: Seats,
   name: string,
   mode: 'leave' | 'halt',
 ): string | undefined {
@@ -31,8 +31,11 @@ export function describeHarm(
   const harm = isLast
     ? `${name} is the last node. Without it, all work stops: no node leads, and no job runs.`
     : 'The cluster then has no quorum: no node leads, jobs wait, and writes and locks fail.';
+  // Some lists have only the voters that are up.
   const gone =
-    list.length > 0 ? list.filter(({ up }) => !up) : members.filter(({ up, replaced }) => !up && !replaced);
+    list.length >= size.expected
+      ? list.filter(({ up }) => !up)
+      : members.filter(({ up, replaced }) => !up && !replaced);
   const needed = engine ? [name] : [...new Set([...gone.map((node) => node.name), ...going])].sort();
   if (needed.length === 1)
     return `${harm} To undo it, ${mode === 'leave' ? `open the page of ${name} itself, and press Join again` : `start ${name} again`}.`;

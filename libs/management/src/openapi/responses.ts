@@ -255,25 +255,29 @@ export const elections = object({
 
 export const lockRelease = object({ key: text(), released: flag() });
 
-export const locks = object({
-  locks: list(
-    object({
-      key: text(),
-      holder: text('name of the node that holds it'),
-      token: whole('fencing token'),
-      ageMs: whole('time since it was granted, in milliseconds'),
-      waiting: orNull(whole('number of calls that wait for it; null if the leader does not answer')),
-    }),
-  ),
-  cursor: orNull(text('cursor of the next page; null on the last one')),
-  total: whole('number of held locks with the prefix'),
-  withheld: list(
-    object(
-      { key: orNull(text('null for all locks')), until: milliseconds },
-      'a lock that is not granted until then, because a lost node may still hold it',
+export const locks = withOptional(
+  object({
+    locks: list(
+      object({
+        key: text(),
+        holder: text('name of the node that holds it'),
+        token: whole('fencing token'),
+        ageMs: whole('time since it was granted, in milliseconds'),
+        waiting: orNull(whole('number of calls that wait for it; null if the leader does not answer')),
+      }),
     ),
-  ),
-});
+    cursor: orNull(text('cursor of the next page; null on the last one')),
+    total: whole('number of held locks with the prefix'),
+  }),
+  {
+    withheld: list(
+      object(
+        { key: orNull(text('null for all locks')), until: milliseconds },
+        'a lock that is not granted until then, because a lost node may still hold it',
+      ),
+    ),
+  },
+);
 
 export const history = object({
   since: whole('time from which the events are complete, in milliseconds since 1970'),

@@ -131,7 +131,7 @@ export class KeysController {
   /** If the condition fails, the response has the current revision. */
   private async conditionally<Result>(key: string, change: () => Promise<Result>): Promise<Result> {
     try {
-      return change();
+      return await change();
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== 'CLUSTER_CONDITION_FAILED') throw error;
       const { revision } = await this.store.read(key);

@@ -11,7 +11,7 @@ const DAY = new Intl.DateTimeFormat([], { month: 'short', day: 'numeric' });
 export function EventList(): JSX.Element {
   const page = usePage();
   const { log } = page;
-  useQuery(log.hasGap && page.standing === 'member' ? 'gap' : undefined, async () => {
+  useQuery(log.hasGap ? 'gap' : undefined, async () => {
     const { events } = await page.api.history();
     if (page.standing === 'member') log.fillGap(events);
   });

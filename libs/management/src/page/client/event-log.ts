@@ -42,7 +42,10 @@ export class EventLog {
   add(event: StreamedEvent): void {
     if (TOLD_TWICE.includes(event.type)) return;
     const line = { id: ++this.lastId, at: event.at, kind: kindOf(event), text: describeEvent(event) };
-    if (this.lines[line.kind].push(line) > SHOWN) this.lines[line.kind].shift();
+    const lines = this.lines[line.kind];
+    // An event from the history is older than those that the stream has brought.
+    lines.splice(lines.findLastIndex(({ at }) => at <= line.at) + 1, 0, line);
+    if (lines.length > SHOWN) lines.shift();
     if (event.type !== 'page') this.lastAt = Math.max(this.lastAt, event.at);
     if (line.kind !== 'store') this.spoken = line.text;
   }

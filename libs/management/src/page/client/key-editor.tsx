@@ -40,13 +40,16 @@ export function KeyEditor({ isShown }: { readonly isShown: boolean }): JSX.Eleme
     return () => removeEventListener('beforeunload', ask);
   }, [isUnsaved]);
 
+  const stay = (): void => setParameters({ key: key ?? '', new: key === NEW ? 'true' : '' }, 'replaceState');
+  // An address without a key does not close an unsaved edit.
+  useLayoutEffect(() => void (isShown && isUnsaved && wanted === undefined && stay()));
+
   if (key === undefined)
     return (
       <p id="editor-hint" class="small">
         Choose a key to read or change its value.
       </p>
     );
-  const stay = (): void => setParameters({ key, new: key === NEW ? 'true' : '' }, 'replaceState');
   return (
     <>
       <Form open={key} draft={kept?.key === key ? kept : undefined} setDraft={setDraft} />

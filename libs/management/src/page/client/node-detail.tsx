@@ -1,7 +1,7 @@
 /** The chosen node, the traffic of its links, and the commands for it. */
 import type { LinkTraffic, NodeResponse } from '@nest-cluster/management/internal';
 import type { JSX, Ref } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { describeHarm } from '../../nodes/leave-harm.js';
 import { CONDITION_FAILED, type CallError } from './api.js';
 import { Button, Columns, Scroll } from './controls.js';
@@ -11,6 +11,9 @@ import type { OfCluster } from './overview.js';
 import { usePage } from './page-state.js';
 import { addressOf } from './route.js';
 import { useQuery } from './use-query.js';
+
+/** A warning that has appeared in an open dialog so shortly before the click counts as unread, in milliseconds. */
+const READING_MS = 1_500;
 
 export interface Link extends LinkTraffic {
   /** The bytes of both directions since the previous request. */
@@ -110,6 +113,11 @@ function End({ mode, cluster, node: { name } }: OfNode & { readonly mode: 'leave
   const page = usePage();
   const [asked, setAsked] = useState<{ readonly refusal?: string }>();
   const warning = asked && (describeHarm(cluster, name, mode) ?? asked.refusal);
+  const readAt = useRef(0);
+  // The warning of a dialog that has just opened, or of a refusal, needs no time.
+  if (!asked || asked.refusal) readAt.current = 0;
+  else if (warning === undefined) readAt.current = Infinity;
+  else readAt.current = Math.min(readAt.current, performance.now() + READING_MS);
   const [label, title, text] =
     mode === 'leave'
       ? [
@@ -122,8 +130,9 @@ function End({ mode, cluster, node: { name } }: OfNode & { readonly mode: 'leave
           `Halt ${name}?`,
           `The application of ${name} is closed. It can only be started again on its host.`,
         ];
+  const isWarned = (): boolean => performance.now() >= readAt.current;
   const end = async (): Promise<void> => {
-    const error = await page.api.end(name, mode, warning === undefined).then(
+    const error = await page.api.end(name, mode, !isWarned()).then(
       () => undefined,
       (cause: CallError) => cause,
     );

@@ -77,7 +77,10 @@ export function NodesView({ cluster }: OfCluster): JSX.Element {
         )}
         <Scroll label="Table of nodes">
           <table class="stacks">
-            <Columns titles={['Node', ...Object.keys(COLUMNS)]} classOf={(title) => COLUMNS[title]} />
+            <Columns
+              titles={['Node', ...Object.keys(COLUMNS)]}
+              classOf={(title) => COLUMNS[title]?.match(/of-mesh/)?.[0]}
+            />
             <tbody id="node-rows">
               {rows.map((node) => (
                 <tr

@@ -63,6 +63,7 @@ function Keys({ isReady }: { readonly isReady: boolean }): JSX.Element {
     isReady ? prefix : undefined,
     () => readKeys(api, prefix, wanted),
     () => Infinity,
+    true,
   );
   useLayoutEffect(() => void (wanted > PAGE && reload()), [wanted]);
   const refresh = useRef<number>(undefined);

@@ -4,6 +4,17 @@ const event = (type: string, at: number, fields: object) => ({ type, at, teller:
 const node = (name: string) => ({ name, incarnation: `${name}1`, address: 'h:1' });
 
 describe('the timeline of a cluster', () => {
+  it('shows no leader after the end of its term, although a node has read its lease again', () => {
+    const leader = { node: 'b', token: 1 };
+    const events = [
+      event('leaderChanged', 10, { previous: null, leader }),
+      event('leadershipLost', 20, { token: 1 }),
+      event('leaderChanged', 25, { previous: leader, leader: null }),
+      event('leaderChanged', 60, { previous: null, leader }),
+    ];
+    expect(timelineOf({ since: 0, events }, 100).leaders).toEqual([{ from: 10, to: 20, what: 'b' }]);
+  });
+
   it('shows how long each state and leader lasted', () => {
     const events = [
       event('stateChanged', 10, { previous: 'red', state: 'green' }),

@@ -11,8 +11,8 @@ import { useQuery } from './use-query.js';
 const MISSING_MAX = 6;
 
 export function Timeline({ cluster }: OfCluster): JSX.Element | null {
-  const { api, now, standing } = usePage();
-  const history = useQuery(standing === 'member' ? 'history' : undefined, api.history).data;
+  const { api, now } = usePage();
+  const history = useQuery('history', api.history).data;
   if (history === undefined) return null;
   const replaced = cluster.nodes.filter((node) => node.replaced).map(({ name }) => name);
   const { states, leaders, missing } = timelineOf(history, now, replaced);

@@ -36,7 +36,7 @@ export function useEntry(key: string | undefined): Query<StoredEntry> {
       readAt: Date.now(),
     };
   };
-  const query = useQuery(key, read, () => Infinity);
+  const query = useQuery(key, read, () => Infinity, true);
   useEntryEvents((event) => {
     if (key === undefined || event['key'] !== key) return;
     told.current = event;

@@ -24,11 +24,13 @@ export interface Query<Data> extends Result<Data> {
 /**
  * @param key names what `read` asks for; undefined to read nothing
  * @param pauseOf gets the duration of a request, and gives the pause after it
+ * @param isOfCopy the node can answer from its own copy, although it is outside of the cluster
  */
 export function useQuery<Data>(
   key: string | undefined,
   read: (previous: Data | undefined) => Promise<Data>,
   pauseOf: (tookMs: number) => number = () => POLL_MS,
+  isOfCopy = false,
 ): Query<Data> {
   const page = usePage();
   const [result, setResult] = useState<Result<Data> & { readonly key?: string }>({});
@@ -45,7 +47,7 @@ export function useQuery<Data>(
   useLayoutEffect(() => {
     if (key === undefined) return undefined;
     const poller = (own.poller = new Poller(async () => {
-      if (page.refusal || page.standing === 'gone') return POLL_MS;
+      if (page.refusal || (isOfCopy ? page.standing === 'gone' : page.standing !== 'member')) return POLL_MS;
       const [version, begunAt] = [own.version, performance.now()];
       const next: Result<Data> = await own.read().then(
         (found) => ({ data: found }),

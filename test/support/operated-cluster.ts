@@ -1,0 +1,119 @@
+/** Three processes of `operated-node.mjs` on a mesh or an engine. Each keeps its HTTP port over a restart. */
+import { randomBytes } from 'node:crypto';
+import { describePostgres, PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
+import { describeRedis, startRedis } from '../integration/engines/redis-server.js';
+import type { Describe } from '../integration/engines/server-process.js';
+import { forkNodes } from './fork-nodes.js';
+import { freePort } from './free-port.js';
+import { PAGE_TOKEN } from './page-harness.js';
+import { green, type StoreDriver } from './store-driver.js';
+import { until } from './until.js';
+
+export const NAMES = ['n1', 'n2', 'n3'] as const;
+export type Name = (typeof NAMES)[number];
+
+interface Server {
+  readonly url: string;
+  /** Ends the server. It has its data again after `start`. */
+  stop(): Promise<void>;
+  start(): Promise<void>;
+  signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
+  close(): Promise<void>;
+}
+
+export interface Setup {
+  readonly name: string;
+  readonly describe: Describe;
+  readonly startServer?: () => Promise<Server>;
+}
+
+function serverOf(url: string, server: Omit<Server, 'url' | 'stop'>, stop: Server['stop']): Server {
+  return {
+    url,
+    stop,
+    start: () => server.start(),
+    signal: (signal) => server.signal(signal),
+    close: () => server.close(),
+  };
+}
+
+export const MESH: Setup = { name: 'a mesh', describe };
+export const POSTGRES: Setup = {
+  name: 'PostgreSQL',
+  describe: describePostgres,
+  async startServer() {
+    const server = await PostgresServer.start();
+    return serverOf(urlOf(server.port), server, () => server.stop());
+  },
+};
+export const REDIS: Setup = {
+  name: 'Redis',
+  describe: describeRedis,
+  async startServer() {
+    const server = await startRedis('--appendonly', 'yes');
+    return serverOf(`redis://127.0.0.1:${server.port}`, server, () => server.kill('SIGTERM'));
+  },
+};
+
+export class OperatedCluster {
+  server: Server | undefined;
+  private readonly nodes = new Map<Name, StoreDriver>();
+  private readonly ports = new Map<Name, number>();
+  private env: Readonly<Record<string, string>> = {};
+
+  async start({ startServer }: Setup): Promise<void> {
+    this.server = await startServer?.();
+    this.env = {
+      CLUSTER_SECRET: randomBytes(16).toString('hex'),
+      CLUSTER_SIZE: '3',
+      CLUSTER_GOSSIP_PORT: String(await freePort()),
+      CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN,
+      ...(this.server && { CLUSTER_ENGINE: this.server.url }),
+    };
+    for (const name of NAMES) {
+      this.ports.set(name, await freePort());
+      await this.restart(name);
+    }
+    await this.settle();
+  }
+
+  async restart(name: Name, more: Readonly<Record<string, string>> = {}): Promise<void> {
+    await this.nodes.get(name)?.end();
+    const [node] = await forkNodes('operated-node.mjs', [name], {
+      ...this.env,
+      PORT: String(this.ports.get(name)),
+      ...more,
+    });
+    this.nodes.set(name, node as StoreDriver);
+  }
+
+  node(name: Name): StoreDriver {
+    return this.nodes.get(name) as StoreDriver;
+  }
+
+  /** Resolves with the leader, once all nodes are green. */
+  async settle(): Promise<Name> {
+    await green([...this.nodes.values()]);
+    return until('a node leads', async () => {
+      const leads = await Promise.all(NAMES.map((name) => this.node(name).ask<boolean>('isLeader')));
+      return NAMES[leads.indexOf(true)];
+    });
+  }
+
+  pageOf(name: Name, address: string): string {
+    return `${this.baseOf(name)}/ui?token=${PAGE_TOKEN}#/${address}`;
+  }
+
+  call(name: Name, method: string, path: string): Promise<Response> {
+    return fetch(this.baseOf(name) + path, { method, headers: { authorization: `Bearer ${PAGE_TOKEN}` } });
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(Array.from(this.nodes.values(), (node) => node.end()));
+    await this.server?.close();
+  }
+
+  private baseOf(name: Name): string {
+    return `http://127.0.0.1:${this.ports.get(name)}/cluster`;
+  }
+}
