@@ -8,6 +8,7 @@ import {
   NAMES,
   OperatedCluster,
   POSTGRES,
+  READER_TOKEN,
   REDIS,
   type Name,
   type Setup,
@@ -152,22 +153,19 @@ function tellsOfKeys(): void {
       .locator('#import-file')
       .setInputFiles({ name: 'export.jsonl', mimeType: 'text/plain', buffer });
     await opened.says('#backup-status', 'The file has 1 item. There is nothing to import: 1 kept');
+    expect(await opened.page.locator('dialog').count()).toBe(0);
   });
 
   it('loses sight of a value with the right to read it', async () => {
     await set('secret', 'the recipe');
     const opened = await visit('n3', 'store?key=secret');
     await shows(opened, '"the recipe"');
-    await cluster.restart('n3', {
-      CLUSTER_MANAGEMENT_TOKEN: 'another-token',
-      CLUSTER_MANAGEMENT_READ_ONLY_TOKEN: 'reader',
-    });
-    await opened.page.getByLabel('Management token').fill('reader');
+    await cluster.restart('n3', 'another-token');
+    await opened.page.getByLabel('Management token').fill(READER_TOKEN);
     expect(await valueOf(opened).isVisible()).toBe(false);
     await opened.page.keyboard.press('Enter');
     await opened.says('#keys', 'secret');
     expect(await opened.page.locator('#editor, textarea, #delete-key').count()).toBe(0);
-    await cluster.restart('n3');
     await cluster.settle();
   });
 }
@@ -199,9 +197,6 @@ function tellsOfOutage(interrupt: () => Promise<() => unknown>): void {
         .locator('.bar.leader')
         .evaluateAll((all) => all.map((bar) => bar.getAttribute('title')));
       const { events } = await read<HistoryResponse>(seer, '/history');
-      console.log(
-        JSON.stringify([bars, term, events.filter(({ type }) => String(type).startsWith('leader'))]),
-      ); //DEBUG
       const terms = new Set(
         events.flatMap(({ leader }) => (leader ? (leader as { token: number }).token : [])),
       );
@@ -300,7 +295,7 @@ inSetup(MESH, () => {
     return () => signal('SIGCONT');
   });
 
-  it('is warned before a second leave, also by a page that is behind, and sees the locks wait after the undo', async () => {
+  it('is warned before a second leave, also by a page that is behind, and the undo works', async () => {
     const [opened, behind] = [await visit('n1', 'nodes'), await visit('n1', 'nodes')];
     await behind.page.locator('#voter-words', { hasText: '1 more may fail' }).waitFor({ state: 'attached' });
     const json = await read('n1', '');
@@ -322,13 +317,23 @@ inSetup(MESH, () => {
 
     for (const name of ['n2', 'n3'] as const) await joinAgain(name);
     await until('decisions work again', () => set('undone', true, { if: 'absent' }), 60_000);
+  }, 120_000);
+
+  it('sees the locks wait after a lost majority, and until when', async () => {
+    const leader = await cluster.settle();
+    const [seer, other] = NAMES.filter((name) => name !== leader) as [Name, Name];
+    // The cluster remembers the longest time to live, also if the last story has left the locks withheld.
+    await cluster.node(leader).ask('acquire', 'export', { ttlMs: '10m' });
+    const opened = await visit(seer, 'overview');
+    await Promise.all([leader, other].map((name) => cluster.restart(name)));
+    await cluster.settle();
     await opened.says('#findings', 'No lock is granted until');
     await opened.show('Locks');
     await opened.says('#locks', /No lock is granted until [\d:]+, in 9 min/);
     await opened.screenshot('locks-withheld');
-    const { withheld } = await read<LocksResponse>('n2', '/locks');
+    const { withheld } = await read<LocksResponse>(other, '/locks');
     expect(withheld).toEqual([{ key: null, until: expect.any(Number) }]);
-    expect([await cluster.node('n1').ask('acquire', 'other'), await opened.accessibility()]).toEqual([
+    expect([await cluster.node(seer).ask('acquire', 'other'), await opened.accessibility()]).toEqual([
       false,
       [],
     ]);
@@ -362,4 +367,15 @@ inSetup(REDIS, () => {
   tellsOfKeys();
   tellsOfOutage(stopServer);
   tellsOfLastNode();
+
+  it('sees the locks wait after Redis has lost its data', async () => {
+    const opened = await visit('n1', 'locks');
+    await opened.says('#lock-rows', 'report');
+    await cluster.server?.stop();
+    await cluster.server?.loseData?.();
+    await cluster.server?.start();
+    await opened.says('#locks', 'No lock is granted until');
+    await opened.says('#lock-count', 'No lock is held.');
+    expect(await cluster.node('n1').ask('acquire', 'other')).toBe(true);
+  }, 120_000);
 });

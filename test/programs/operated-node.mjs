@@ -40,6 +40,7 @@ for (const [key, ...decorators] of [
 const imports = [ClusterModule.forRoot(), ScheduleModule.forRoot(), ClusterManagementModule.forRoot()];
 const app = await NestFactory.create({ module: class App {}, imports, providers: [Jobs] }, { logger: false });
 const [crons, locks, store] = [ClusterCrons, ClusterLocks, ClusterStore].map((type) => app.get(type));
+app.enableShutdownHooks();
 await app.listen(Number(process.env.PORT), '127.0.0.1');
 process.once('disconnect', () => process.exit(0));
 let held;

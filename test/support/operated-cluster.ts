@@ -1,5 +1,7 @@
 /** Three processes of `operated-node.mjs` on a mesh or an engine. Each keeps its HTTP port over a restart. */
 import { randomBytes } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describePostgres, PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
 import { describeRedis, startRedis } from '../integration/engines/redis-server.js';
 import type { Describe } from '../integration/engines/server-process.js';
@@ -9,6 +11,7 @@ import { PAGE_TOKEN } from './page-harness.js';
 import { green, type StoreDriver } from './store-driver.js';
 import { until } from './until.js';
 
+export const READER_TOKEN = 'reader';
 export const NAMES = ['n1', 'n2', 'n3'] as const;
 export type Name = (typeof NAMES)[number];
 
@@ -18,6 +21,8 @@ interface Server {
   stop(): Promise<void>;
   start(): Promise<void>;
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
+  /** For a server that is stopped. */
+  loseData?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -51,7 +56,11 @@ export const REDIS: Setup = {
   describe: describeRedis,
   async startServer() {
     const server = await startRedis('--appendonly', 'yes');
-    return serverOf(`redis://127.0.0.1:${server.port}`, server, () => server.kill('SIGTERM'));
+    const loseData = () => rm(join(server.folder, 'appendonlydir'), { recursive: true });
+    return {
+      ...serverOf(`redis://127.0.0.1:${server.port}`, server, () => server.kill('SIGTERM')),
+      loseData,
+    };
   },
 };
 
@@ -59,6 +68,7 @@ export class OperatedCluster {
   server: Server | undefined;
   private readonly nodes = new Map<Name, StoreDriver>();
   private readonly ports = new Map<Name, number>();
+  private readonly tokens = new Map<Name, string>();
   private env: Readonly<Record<string, string>> = {};
 
   async start({ startServer }: Setup): Promise<void> {
@@ -67,7 +77,7 @@ export class OperatedCluster {
       CLUSTER_SECRET: randomBytes(16).toString('hex'),
       CLUSTER_SIZE: '3',
       CLUSTER_GOSSIP_PORT: String(await freePort()),
-      CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN,
+      CLUSTER_MANAGEMENT_READ_ONLY_TOKEN: READER_TOKEN,
       ...(this.server && { CLUSTER_ENGINE: this.server.url }),
     };
     for (const name of NAMES) {
@@ -77,12 +87,13 @@ export class OperatedCluster {
     await this.settle();
   }
 
-  async restart(name: Name, more: Readonly<Record<string, string>> = {}): Promise<void> {
+  async restart(name: Name, token = PAGE_TOKEN): Promise<void> {
+    this.tokens.set(name, token);
     await this.nodes.get(name)?.end();
     const [node] = await forkNodes('operated-node.mjs', [name], {
       ...this.env,
       PORT: String(this.ports.get(name)),
-      ...more,
+      CLUSTER_MANAGEMENT_TOKEN: token,
     });
     this.nodes.set(name, node as StoreDriver);
   }
@@ -101,11 +112,14 @@ export class OperatedCluster {
   }
 
   pageOf(name: Name, address: string): string {
-    return `${this.baseOf(name)}/ui?token=${PAGE_TOKEN}#/${address}`;
+    return `${this.baseOf(name)}/ui?token=${this.tokens.get(name)}#/${address}`;
   }
 
   call(name: Name, method: string, path: string): Promise<Response> {
-    return fetch(this.baseOf(name) + path, { method, headers: { authorization: `Bearer ${PAGE_TOKEN}` } });
+    return fetch(this.baseOf(name) + path, {
+      method,
+      headers: { authorization: `Bearer ${this.tokens.get(name)}` },
+    });
   }
 
   async stop(): Promise<void> {

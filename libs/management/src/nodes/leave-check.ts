@@ -38,7 +38,6 @@ export class LeaveCheck {
     const nodes = cluster.nodes.map((node) => ({
       ...node,
       leaving: going.includes(node.name) || leaving.has(node.incarnation),
-      replaced: false,
     }));
     const harm = describeHarm({ engine, quorum, size, voters, nodes }, cluster.self.name, mode);
     if (harm !== undefined) throw conditionFailed(harm);

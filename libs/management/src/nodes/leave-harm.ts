@@ -2,7 +2,7 @@
 import type { ClusterResponse, NodeResponse } from '../openapi/response-types.js';
 
 export interface Seats extends Pick<ClusterResponse, 'engine' | 'quorum' | 'size' | 'voters'> {
-  readonly nodes: readonly Pick<NodeResponse, 'name' | 'up' | 'role' | 'status' | 'leaving' | 'replaced'>[];
+  readonly nodes: readonly Pick<NodeResponse, 'name' | 'up' | 'role' | 'status' | 'leaving' | 'startedAt'>[];
 }
 
 const NAMES_MAX = 12;
@@ -31,11 +31,12 @@ export function describeHarm(
   const harm = isLast
     ? `${name} is the last node. Without it, all work stops: no node leads, and no job runs.`
     : 'The cluster then has no quorum: no node leads, jobs wait, and writes and locks fail.';
-  // Some lists have only the voters that are up.
-  const gone =
-    list.length >= size.expected
-      ? list.filter(({ up }) => !up)
-      : members.filter(({ up, replaced }) => !up && !replaced);
+  // The list may have dropped a node that has left. Of those, the oldest have usually been replaced.
+  const absent = members.filter(({ up }) => !up).sort((one, other) => other.startedAt - one.startedAt);
+  const gone = [
+    ...list.filter(({ up }) => !up),
+    ...absent.slice(0, Math.max(0, size.expected - live.length)),
+  ];
   const needed = engine ? [name] : [...new Set([...gone.map((node) => node.name), ...going])].sort();
   if (needed.length === 1)
     return `${harm} To undo it, ${mode === 'leave' ? `open the page of ${name} itself, and press Join again` : `start ${name} again`}.`;

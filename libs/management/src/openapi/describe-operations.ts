@@ -50,9 +50,10 @@ function decoratorsOf(swagger: Swagger, call: Operation): MethodDecorator[] {
   return [
     swagger.ApiOperation({ summary }),
     ...Object.entries(path).map(([name, parameter]) => swagger.ApiParam({ name, schema: parameter })),
-    ...Object.entries(query).map(([name, { ifMissing, ifMalformed: _, ...parameter }]) =>
-      swagger.ApiQuery({ name, required: ifMissing !== undefined, schema: parameter }),
-    ),
+    ...Object.entries(query).map(([name, declared]) => {
+      const { ifMissing, ifMalformed: _, ...parameter } = declared;
+      return swagger.ApiQuery({ name, required: ifMissing !== undefined, schema: parameter });
+    }),
     ...Object.entries(headers).map(([name, schema]) => swagger.ApiHeader({ name, schema })),
     ...(body === undefined ? [] : [swagger.ApiBody({ schema: body.schema, required: body.required })]),
     ...(body?.type === undefined ? [] : [swagger.ApiConsumes(body.type)]),

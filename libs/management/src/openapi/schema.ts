@@ -90,10 +90,10 @@ export function numbersOf<Name extends string>(
 
 /** The object with further properties, which may be missing. */
 export function withOptional<Value, All extends Properties>(
-  { sample: _, ...schema }: Schema<Value>,
+  schema: Schema<Value>,
   properties: All,
 ): Schema<Value & Partial<ValuesOf<All>>> {
-  return { ...schema, properties: { ...schema.properties, ...properties } };
+  return { ...(schema as Schema<never>), properties: { ...schema.properties, ...properties } };
 }
 
 /** An object with any of these properties. */

@@ -97,10 +97,13 @@ function Choices({ id, sides }: Pick<PartitionResponse, 'id' | 'sides'>): JSX.El
     (ms) => Math.max(2_000, REST_FACTOR * ms),
   );
   const { side } = choice ?? {};
-  const resolve = (): unknown =>
-    side === undefined
+  const resolve = (): unknown => {
+    // A resolved partition cannot be compared.
+    setCompared(false);
+    return side === undefined
       ? page.attempt('the sides are merged', () => page.api.resolve(id, { choose: 'merge' }))
       : page.attempt(`the side of ${side} is kept`, () => page.api.resolve(id, { choose: 'keep', side }));
+  };
   return (
     <>
       <div class="actions">
