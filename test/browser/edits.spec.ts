@@ -38,7 +38,6 @@ describe('an operator on the page', () => {
 
   it('edits one field or the time to live of generated values, and another node returns the rest unchanged', async () => {
     const { opened, page, value, press, openKey } = await openStore();
-    await page.getByLabel('Acknowledged by').evaluate((menu) => Reflect.set(menu, 'value', 'all'));
     const samples = await fc.sample(fc.array(storedValues, { minLength: 8, maxLength: 8 }), {
       seed: 1,
       numRuns: 6,
@@ -47,6 +46,7 @@ describe('an operator on the page', () => {
       const [key, editsName] = [`generated-${index}`, index % 2 === 0];
       await put(key, { name: key, rest });
       await openKey(key, key);
+      await page.getByLabel('Acknowledged by').selectOption('all');
       if (editsName) await value.fill((await value.inputValue()).replace(key, 'edited'));
       else await page.getByLabel('Expires after (ms)').fill('3600000');
       await press('Save');

@@ -45,9 +45,9 @@ describe('the jobs on the page', () => {
     await opened.says('[data-key="Jobs.sweep"]', /ago: done/);
 
     const invoices = '[data-key="invoices"]';
+    await page.locator(`${invoices} .opener`).click();
     await opened.says(invoices, /next run in[^]*0 2 29 2 \* Europe\/Warsaw/);
     await page.locator(invoices).getByRole('button', { name: 'Run now' }).click();
-    await page.locator(`${invoices} .opener`).click();
     await opened.says(`${invoices} tbody`, /\d+ s[^]*failed[^]*refused <ada@example.com>/);
     expect(await page.locator('#state-words').textContent()).toBe('Working, with warnings');
 

@@ -2,7 +2,7 @@
 import { Inject } from '@nestjs/common';
 import { ClusterCrons, type CronStatus } from '@nest-cluster/core';
 import { findCronState, JobStatus } from '@nest-cluster/core/internal';
-import { type HttpRequest } from '../http/http.js';
+import type { HttpRequest } from '../http/http.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { badRequest, notFound } from '../http/problem.js';
 import { maySeeValues } from '../http/request-access.js';

@@ -3,7 +3,7 @@
  */
 import { Delete, Inject, Post, Req } from '@nestjs/common';
 import { ClusterStore } from '@nest-cluster/core';
-import { type HttpRequest } from '../http/http.js';
+import type { HttpRequest } from '../http/http.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { badRequest } from '../http/problem.js';
 import { Route, type Answer, type Input } from '../routing/route.decorator.js';

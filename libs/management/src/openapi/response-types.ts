@@ -7,8 +7,6 @@ import type { importProgress } from './store-operations.js';
 export type ClusterResponse = ValueOf<typeof answers.cluster>;
 export type NodeResponse = ValueOf<typeof answers.node>;
 export type NodeDetailResponse = ValueOf<typeof answers.nodeDetail>;
-export type CommandResponse = ValueOf<typeof answers.command>;
-export type GroupResponse = ValueOf<typeof answers.group>;
 export type GroupsResponse = ValueOf<typeof answers.groups>;
 export type CronResponse = ValueOf<typeof answers.cron>;
 export type SchedulesResponse = ValueOf<typeof answers.schedules>;

@@ -83,7 +83,7 @@ export function SelectionBar({ selection, jobs, schedules, query }: SelectionBar
     setBusy(true);
     await Promise.all(Array.from({ length: CALLS_AT_ONCE }, work));
     setBusy(false);
-    page.readAgain();
+    page.noteAction();
   };
 
   const actionButton = (action: JobAction): JSX.Element => {

@@ -10,8 +10,9 @@ import { Button } from './controls.js';
 import { Question } from './dialog.js';
 import { dateTime, foldersOf } from './format.js';
 import { usePage } from './page-state.js';
-import { currentView, parameterOf, setParameters } from './route.js';
-import { useEntry } from './use-entry.js';
+import { parameterOf, setParameters } from './route.js';
+import { existing, useEntry } from './use-entry.js';
+import { useStateOf } from './use-query.js';
 
 const ABSENT = 'absent';
 /** In place of a key that has no name yet. No key is empty. */
@@ -74,8 +75,8 @@ interface FormProps {
 
 function Form({ open, draft, setDraft }: FormProps): JSX.Element {
   const page = usePage();
-  const { data: stored, error, replace } = useEntry(open || draft?.taken);
-  const [isDeleting, setDeleting] = useState(false);
+  const { data: stored, error, replace, reload } = useEntry(open || draft?.taken);
+  const [isDeleting, setDeleting] = useStateOf(open, false);
   const isSaving = useRef(false);
   const form = useRef<HTMLFormElement>(null);
   const focus = (selector: string): void => form.current?.querySelector<HTMLElement>(selector)?.focus();
@@ -99,12 +100,14 @@ function Form({ open, draft, setDraft }: FormProps): JSX.Element {
   /** What the operator has typed during a save stays. */
   const take = (taken: EntryResponse, typed: Draft | undefined): void => {
     setDraft((now) =>
-      now === typed || now?.key !== open
+      now === typed
         ? undefined
-        : { ...now, key: taken.key, base: taken, name: undefined },
+        : now?.key === open
+          ? { ...now, key: taken.key, base: taken, name: undefined }
+          : now,
     );
-    if (open !== NEW) replace({ entry: taken, last: taken, change: '', readAt: Date.now() });
-    else if (currentView() === 'store')
+    if (open !== NEW) replace(existing(taken));
+    else if (parameterOf('new'))
       setParameters({ prefix: foldersOf(taken.key).join(''), key: taken.key, new: '' }, 'replaceState');
   };
 
@@ -122,7 +125,9 @@ function Form({ open, draft, setDraft }: FormProps): JSX.Element {
       take(await page.api.write(name, json, { ack, seen, ...life }), draft),
     );
     isSaving.current = false;
-    if (refusal?.status === CONDITION_FAILED) setDraft((now = shown) => ({ ...now, taken: name }));
+    if (refusal) reload();
+    if (refusal?.status === CONDITION_FAILED)
+      setDraft((now = shown) => (now.key === open ? { ...now, taken: name } : now));
   };
   const askToDelete = (): void => {
     setDraft(() => shown);
@@ -130,7 +135,8 @@ function Form({ open, draft, setDraft }: FormProps): JSX.Element {
   };
   const remove = async (): Promise<void> => {
     const refusal = await page.attempt(`${open} was deleted`, () => page.api.remove(open, seen));
-    if (refusal === undefined) setDraft((now) => (now?.key === open ? undefined : now));
+    if (refusal) reload();
+    else setDraft((now) => (now?.key === open ? undefined : now));
   };
   const endQuestion = (isConfirmed: boolean): void => {
     setDeleting(false);

@@ -138,7 +138,7 @@ function End({ mode, cluster, node: { name } }: OfNode & { readonly mode: 'leave
     );
     if (error?.status === CONDITION_FAILED) setAsked({ refusal: error.message });
     else page.showToast(error ? String(error) : `${name} was asked to ${mode}`, error ? 'failed' : 'done');
-    page.readAgain();
+    page.noteAction();
   };
   return (
     <>

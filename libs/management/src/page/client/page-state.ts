@@ -34,6 +34,8 @@ export class PageState {
   silence: { readonly since: number; readonly error: string } | undefined;
   /** Grows whenever what the views have read may be outdated. They read it again then. */
   epoch = 0;
+  /** The same for the operator's actions. */
+  actions = 0;
   /** How far the clock of the node is ahead of the browser's, in milliseconds. */
   private skewMs = 0;
   private frame: number | undefined;
@@ -48,6 +50,12 @@ export class PageState {
 
   readAgain(): void {
     this.epoch++;
+    this.poller.askNow();
+    this.render();
+  }
+
+  noteAction(): void {
+    this.actions++;
     this.poller.askNow();
     this.render();
   }
@@ -71,7 +79,7 @@ export class PageState {
       (cause: CallError) => cause,
     );
     this.showToast(error ? String(error) : done, error ? 'failed' : 'done');
-    this.readAgain();
+    this.noteAction();
     return error;
   }
 

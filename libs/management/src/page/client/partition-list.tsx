@@ -91,11 +91,9 @@ function Choices({ id, sides }: Pick<PartitionResponse, 'id' | 'sides'>): JSX.El
   const [choice, setChoice] = useState<{ readonly side?: string }>();
   // Each question begins with a comparison of its own.
   const key = choice ? `choice ${choice.side}` : isCompared ? 'comparison' : undefined;
-  const { data, last, error } = useQuery(
-    key,
-    () => page.api.difference(id),
-    (ms) => Math.max(2_000, REST_FACTOR * ms),
-  );
+  const { data, last, error } = useQuery(key, () => page.api.difference(id), {
+    pauseOf: (ms) => Math.max(2_000, REST_FACTOR * ms),
+  });
   const { side } = choice ?? {};
   const resolve = (): unknown => {
     // A resolved partition cannot be compared.

@@ -17,11 +17,9 @@ export function ResultChart({
   period,
 }: Readonly<Record<'handler' | 'period', string>>): JSX.Element | null {
   const { api } = usePage();
-  const { data, last, error } = useQuery(
-    `${period} ${handler}`,
-    () => api.runCounts({ period, handler }),
-    (ms) => Math.max(PAUSE_MS, PAUSE_FACTOR * ms),
-  );
+  const { data, last, error } = useQuery(`${period} ${handler}`, () => api.runCounts({ period, handler }), {
+    pauseOf: (ms) => Math.max(PAUSE_MS, PAUSE_FACTOR * ms),
+  });
   if (typeof (data ?? last)?.keptSince !== 'number') return null;
   const { steps = [], stepMs = 0, keptSince } = data ?? {};
   const top = Math.max(1, ...steps.map((step) => RESULTS.reduce((sum, result) => sum + step[result], 0)));

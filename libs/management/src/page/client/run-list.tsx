@@ -40,7 +40,7 @@ export function RunsView({
   const { data, last, error } = useQuery(
     [location.hash, ...cursors].join(' '),
     () => searchRuns(api, cursors.at(-1)),
-    pauseOf,
+    { pauseOf },
   );
   const { runs = [], cursor } = (error ? undefined : data) ?? {};
   const methods = [...handlers, ...jobs].map((method) => [method.name, method.name] as const);

@@ -56,16 +56,15 @@ export function StoreView({ cluster, isShown }: OfCluster & { readonly isShown: 
 }
 
 function Keys({ isReady }: { readonly isReady: boolean }): JSX.Element {
-  const { api } = usePage();
+  const { api, actions } = usePage();
   const prefix = parameterOf('prefix');
   const [wanted, setWanted] = useStateOf(prefix, PAGE);
   const { data, error, reload } = useQuery(
     isReady ? prefix : undefined,
     () => readKeys(api, prefix, wanted),
-    () => Infinity,
-    true,
+    { isOfStore: true },
   );
-  useLayoutEffect(() => void (wanted > PAGE && reload()), [wanted]);
+  useLayoutEffect(() => data && reload(), [wanted, actions]);
   const refresh = useRef<number>(undefined);
   useEntryEvents(({ key }) => {
     if (typeof key !== 'string' || !key.startsWith(prefix)) return;

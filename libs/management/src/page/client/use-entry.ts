@@ -2,7 +2,6 @@
 import type { EntryResponse } from '@nest-cluster/management/internal';
 import { useRef } from 'preact/hooks';
 import { CallError } from './api.js';
-import type { StreamedEvent } from './event-source.js';
 import { clock } from './format.js';
 import { useEntryEvents, usePage } from './page-state.js';
 import { useQuery, type Query } from './use-query.js';
@@ -21,32 +20,35 @@ export interface StoredEntry {
 
 export function useEntry(key: string | undefined): Query<StoredEntry> {
   const { api } = usePage();
-  const told = useRef<StreamedEvent>(undefined);
+  /** The last write that an event has told of, in words. */
+  const told = useRef('');
   const read = async (previous: StoredEntry | undefined): Promise<StoredEntry> => {
-    if (previous === undefined) told.current = undefined;
-    const event = told.current?.['key'] === key ? told.current : undefined;
-    const entry = await api.entry(key ?? '').catch((error: unknown) => {
-      if (error instanceof CallError && error.status === NOT_FOUND) return undefined;
+    if (previous === undefined) told.current = '';
+    const change = told.current;
+    try {
+      return existing(await api.entry(key ?? ''), change);
+    } catch (error) {
+      if (error instanceof CallError && error.status === NOT_FOUND) return gone(previous, 'This key is gone');
       throw error;
-    });
-    return {
-      entry,
-      last: entry ?? previous?.last,
-      change: describeChange(event, entry !== undefined),
-      readAt: Date.now(),
-    };
+    }
   };
-  const query = useQuery(key, read, () => Infinity, true);
+  const query = useQuery(key, read, { isOfStore: true });
   useEntryEvents((event) => {
     if (key === undefined || event['key'] !== key) return;
-    told.current = event;
-    query.reload();
+    const isWrite = event.type === 'storeWritten';
+    const verb = isWrite ? 'Changed' : event['reason'] === 'expired' ? 'Expired' : 'Deleted';
+    const change = `${verb} at ${clock(event.at)}${typeof event['node'] === 'string' ? ` by ${event['node']}` : ''}`;
+    told.current = isWrite ? change : '';
+    if (isWrite) query.reload();
+    else query.replace(gone(query.data, change));
   });
   return query;
 }
 
-function describeChange(event: StreamedEvent | undefined, exists: boolean): string {
-  if (event?.type !== (exists ? 'storeWritten' : 'storeDeleted')) return exists ? '' : 'This key is gone';
-  const verb = exists ? 'Changed' : event['reason'] === 'expired' ? 'Expired' : 'Deleted';
-  return `${verb} at ${clock(event.at)}${typeof event['node'] === 'string' ? ` by ${event['node']}` : ''}`;
+export function existing(entry: EntryResponse, change = ''): StoredEntry {
+  return { entry, last: entry, change, readAt: Date.now() };
+}
+
+function gone(previous: StoredEntry | undefined, change: string): StoredEntry {
+  return { entry: undefined, last: previous?.last, change, readAt: Date.now() };
 }

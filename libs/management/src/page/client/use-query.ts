@@ -21,33 +21,30 @@ export interface Query<Data> extends Result<Data> {
   readonly replace: (data: Data) => void;
 }
 
-/**
- * @param key names what `read` asks for; undefined to read nothing
- * @param pauseOf gets the duration of a request, and gives the pause after it
- * @param isOfCopy the node can answer from its own copy, although it is outside of the cluster
- */
+interface Pace {
+  /** Gets the duration of a request, and gives the pause after it. */
+  readonly pauseOf?: (tookMs: number) => number;
+  /** It is read from the node's copy of the store, which works outside of the cluster too. The caller follows the events, and reloads it. */
+  readonly isOfStore?: boolean;
+}
+
+/** @param key names what `read` asks for; undefined to read nothing */
 export function useQuery<Data>(
   key: string | undefined,
   read: (previous: Data | undefined) => Promise<Data>,
-  pauseOf: (tookMs: number) => number = () => POLL_MS,
-  isOfCopy = false,
+  { isOfStore = false, pauseOf = () => (isOfStore ? Infinity : POLL_MS) }: Pace = {},
 ): Query<Data> {
   const page = usePage();
   const [result, setResult] = useState<Result<Data> & { readonly key?: string }>({});
-  const own = useRef<{
-    read: () => Promise<Data>;
-    pauseOf: typeof pauseOf;
-    version: number;
-    poller?: Poller;
-    last?: Data;
-  }>({ read: () => read(undefined), pauseOf, version: 0 }).current;
   const { data, error }: Result<Data> = key !== undefined && result.key === key ? result : {};
-  Object.assign(own, { read: () => read(data), pauseOf, last: data ?? own.last });
+  const kept = useRef<{ version: number; poller?: Poller; last?: Data }>({ version: 0 }).current;
+  // A request that begins later uses the functions of the latest rendering.
+  const own = Object.assign(kept, { key, read: () => read(data), pauseOf, last: data ?? kept.last });
 
   useLayoutEffect(() => {
     if (key === undefined) return undefined;
     const poller = (own.poller = new Poller(async () => {
-      if (page.refusal || (isOfCopy ? page.standing === 'gone' : page.standing !== 'member')) return POLL_MS;
+      if (page.refusal || (isOfStore ? page.standing === 'gone' : page.standing !== 'member')) return POLL_MS;
       const [version, begunAt] = [own.version, performance.now()];
       const next: Result<Data> = await own.read().then(
         (found) => ({ data: found }),
@@ -63,9 +60,10 @@ export function useQuery<Data>(
       setResult({});
     };
   }, [key]);
-  useLayoutEffect(() => own.poller?.askNow(), [key, page.epoch]);
+  useLayoutEffect(() => own.poller?.askNow(), [key, page.epoch, isOfStore || page.actions]);
 
   const replace = (newer: Data): void => {
+    if (key !== own.key) return;
     own.version++;
     setResult({ key, data: newer });
   };
