@@ -2,7 +2,7 @@
 import { Inject, Put, Req } from '@nestjs/common';
 import { ClusterError, ClusterStore, type StoreRevision } from '@nest-cluster/core';
 import { withoutClaim } from '@nest-cluster/core/internal';
-import { type HttpRequest, type HttpResponse } from '../http/http.js';
+import type { HttpRequest, HttpResponse } from '../http/http.js';
 import { assertNoEmptyKey } from '../http/input.js';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { Problem, badRequest, conditionFailed } from '../http/problem.js';
