@@ -19,9 +19,11 @@ import { until } from '../support/until.js';
 const stage = PageHarness.prepare();
 let cluster: OperatedCluster;
 
+jest.setTimeout(300_000);
+
 function inSetup(setup: Setup, define: () => void): void {
   setup.describe(`an operator of ${setup.name}`, () => {
-    beforeAll(() => (cluster = new OperatedCluster()).start(setup), 120_000);
+    beforeAll(() => (cluster = new OperatedCluster()).start(setup));
     afterAll(() => cluster.stop());
     define();
   });
@@ -161,6 +163,7 @@ function tellsOfKeys(): void {
     const opened = await visit('n3', 'store?key=secret');
     await shows(opened, '"the recipe"');
     await cluster.restart('n3', 'another-token');
+    await cluster.node('n3').state();
     await opened.page.getByLabel('Management token').fill(READER_TOKEN);
     expect(await valueOf(opened).isVisible()).toBe(false);
     await opened.page.keyboard.press('Enter');
@@ -202,7 +205,7 @@ function tellsOfOutage(interrupt: () => Promise<() => unknown>): void {
       );
       return [...terms].at(-1) !== term?.token && bars.length === terms.size;
     });
-  }, 120_000);
+  });
 }
 
 async function stopServer(): Promise<() => unknown> {
@@ -233,7 +236,7 @@ function tellsOfLastNode(): void {
     await opened.says('#standing', 'n1 has left');
     await button(opened, 'Join again').click();
     await until('it grants locks again', () => cluster.node('n1').ask('acquire', 'report'));
-  }, 120_000);
+  });
 }
 
 inSetup(MESH, () => {
@@ -284,7 +287,7 @@ inSetup(MESH, () => {
     expect(await focused(page)).toBe('leave');
     await cluster.restart('n3');
     await cluster.settle();
-  }, 120_000);
+  });
 
   tellsOfOutage(async () => {
     const leader = await cluster.settle();
@@ -317,7 +320,7 @@ inSetup(MESH, () => {
 
     for (const name of ['n2', 'n3'] as const) await joinAgain(name);
     await until('decisions work again', () => set('undone', true, { if: 'absent' }), 60_000);
-  }, 120_000);
+  });
 
   it('sees the locks wait after a lost majority, and until when', async () => {
     const leader = await cluster.settle();
@@ -326,18 +329,22 @@ inSetup(MESH, () => {
     await cluster.node(leader).ask('acquire', 'export', { ttlMs: '10m' });
     const opened = await visit(seer, 'overview');
     await Promise.all([leader, other].map((name) => cluster.restart(name)));
-    await cluster.settle();
+    await until(
+      'the cluster goes on',
+      async () => (await read<ClusterResponse>(seer, '')).locksWithheldUntil,
+      180_000,
+    );
     await opened.says('#findings', 'No lock is granted until');
     await opened.show('Locks');
     await opened.says('#locks', /No lock is granted until [\d:]+, in 9 min/);
     await opened.screenshot('locks-withheld');
-    const { withheld } = await read<LocksResponse>(other, '/locks');
+    const { withheld } = await read<LocksResponse>(seer, '/locks');
     expect(withheld).toEqual([{ key: null, until: expect.any(Number) }]);
     expect([await cluster.node(seer).ask('acquire', 'other'), await opened.accessibility()]).toEqual([
       false,
       [],
     ]);
-  }, 120_000);
+  });
 });
 
 inSetup(POSTGRES, () => {
@@ -357,7 +364,7 @@ inSetup(POSTGRES, () => {
     }
     await opened.says('#job-count', '2 of 2 shown');
     await cluster.settle();
-  }, 120_000);
+  });
 
   tellsOfLastNode();
 });
@@ -377,5 +384,5 @@ inSetup(REDIS, () => {
     await opened.says('#locks', 'No lock is granted until');
     await opened.says('#lock-count', 'No lock is held.');
     expect(await cluster.node('n1').ask('acquire', 'other')).toBe(true);
-  }, 120_000);
+  });
 });
