@@ -104,6 +104,8 @@ export class OperatedCluster {
 
   /** Resolves with the leader, once all nodes are green. */
   async settle(): Promise<Name> {
+    // The patience for the cluster begins when its processes have loaded.
+    await Promise.all(Array.from(this.nodes.values(), (node) => node.state()));
     await green([...this.nodes.values()]);
     return until('a node leads', async () => {
       const leads = await Promise.all(NAMES.map((name) => this.node(name).ask<boolean>('isLeader')));
