@@ -4,11 +4,12 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { Cluster, ClusterError } from '@nest-cluster/core';
+import { RUNTIME, settlesWithin, type Runtime } from '@nest-cluster/core/internal';
 import { conditionFailed } from '../http/problem.js';
 import { NodeRpc } from '../peers/node-rpc.js';
 import { describeHarm } from './leave-harm.js';
 
-/** Shorter than the time for which another node waits for this one to accept a command, in milliseconds. */
+/** For all attempts together, also through relays. Shorter than the time for which another node waits for this one to accept a command, in milliseconds. */
 const ANSWER_MS = 1_000;
 /** The errors of a live node without this module, or with an earlier release of it. */
 const ANSWERED = ['CLUSTER_NO_HANDLER', 'CLUSTER_HANDLER_FAILED'];
@@ -20,6 +21,7 @@ export class LeaveCheck {
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     rpc.on('leaving', () => this.intents > 0 || !cluster.isMember);
   }
@@ -44,9 +46,10 @@ export class LeaveCheck {
   }
 
   /** A node that does not answer may have crashed a moment ago. */
-  private isGoing(name: string): Promise<boolean> {
-    return this.rpc
-      .ask(name, 'leaving', null, ANSWER_MS)
+  private async isGoing(name: string): Promise<boolean> {
+    const answer = this.rpc
+      .ask(name, 'leaving')
       .then(Boolean, (error: unknown) => !(error instanceof ClusterError && ANSWERED.includes(error.code)));
+    return (await settlesWithin(ANSWER_MS, answer, this.runtime)) ? answer : true;
   }
 }

@@ -65,17 +65,17 @@ export class NodeRpc {
   }
 
   /** Rejects with the codes of `ClusterBus.request`. */
-  async ask(name: string, what: string, detail: unknown = null, timeoutMs = ANSWER_MS): Promise<unknown> {
+  async ask(name: string, what: string, detail: unknown = null): Promise<unknown> {
     const question: RpcRequest = { what, detail };
-    if (this.cluster.node(name)?.seen !== false) return this.call(name, question, timeoutMs);
+    if (this.cluster.node(name)?.seen !== false) return this.call(name, question);
     for (const relay of this.relays(name)) {
       try {
-        return await this.call(relay.name, { what: 'relay', detail: { to: name, ...question } }, timeoutMs);
+        return await this.call(relay.name, { what: 'relay', detail: { to: name, ...question } });
       } catch {
         // Try the next relay.
       }
     }
-    return this.call(name, question, timeoutMs);
+    return this.call(name, question);
   }
 
   private relays(name: string): readonly ClusterNode[] {
@@ -84,8 +84,8 @@ export class NodeRpc {
     return this.cluster.nodes.filter(isRelay).slice(0, RELAYS_MAX);
   }
 
-  private call(name: string, question: RpcRequest, timeoutMs = ANSWER_MS): Promise<unknown> {
-    return this.bus.request(name, TOPIC, question, { timeoutMs });
+  private call(name: string, question: RpcRequest): Promise<unknown> {
+    return this.bus.request(name, TOPIC, question, { timeoutMs: ANSWER_MS });
   }
 
   @OnClusterMessage(TOPIC, { concurrency: CONCURRENCY })
