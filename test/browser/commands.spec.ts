@@ -240,4 +240,26 @@ describe('a lost majority', () => {
       await cluster.stop();
     }
   });
+
+  it('asks again if another voter goes missing while the question is open', async () => {
+    const cluster = await DemoCluster.start(1, { CLUSTER_MANAGEMENT_TOKEN: PAGE_TOKEN });
+    try {
+      const node = await cluster.settled();
+      const opened = await stage.open(node);
+      const report = (await (await call(node, 'GET', '')).json()) as object;
+      const voters = { list: [], margin: -1, missing: ['a', 'b', 'c'] };
+      await opened.page.route('**/cluster', (route) => route.fulfill({ json: { ...report, voters } }));
+      const recover = opened.page.getByRole('button', { name: 'Recover…' });
+      await recover.click();
+      await opened.says('dialog', 'have ended: a, b, c.');
+      voters.missing.push('d');
+      await opened.page.locator('dialog', { hasText: 'a, b, c.' }).waitFor({ state: 'detached' });
+      expect(await opened.page.locator('dialog').count()).toBe(0);
+      await recover.click();
+      await opened.says('dialog', 'have ended: a, b, c, d.');
+      await opened.page.goto('about:blank');
+    } finally {
+      await cluster.stop();
+    }
+  });
 });

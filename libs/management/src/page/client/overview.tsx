@@ -132,8 +132,9 @@ function SizeCard({ cluster }: OfCluster): JSX.Element {
           {counted(list.length, 'voter')}, {margin === 0 ? 'none' : `${margin} more`} may fail
         </p>
       )}
+      {/* The operator vouches for these very processes, so the question ends when they change. */}
       {missing.length > 0 && (
-        <Confirm id="recover" class="danger changes" question={question}>
+        <Confirm key={missing.join()} id="recover" class="danger changes" question={question}>
           Recover…
         </Confirm>
       )}
