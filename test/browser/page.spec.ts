@@ -164,6 +164,21 @@ describe('the page', () => {
     expect(await page.locator('dialog').count()).toBe(0);
   });
 
+  it('keeps a typed token during a visit to another tab', async () => {
+    const opened = await stage.visit(node(1).address('/cluster/ui'));
+    opened.expects(UNAUTHORIZED);
+    const { page } = opened;
+    const token = page.getByLabel('Management token');
+    await token.fill(PAGE_TOKEN);
+    // The page asks for the second time only when it has rendered the first refusal.
+    for (let visit = 0; visit < 2; visit++)
+      await Promise.all([
+        page.waitForResponse('**/cluster'),
+        page.evaluate(`document.dispatchEvent(new Event('visibilitychange'))`),
+      ]);
+    expect(await token.inputValue()).toBe(PAGE_TOKEN);
+  });
+
   it.each([
     { colorScheme: 'light', width: 1400, mark: '' },
     { colorScheme: 'dark', width: 1400, mark: ' (long)' },

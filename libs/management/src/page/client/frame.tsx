@@ -123,7 +123,8 @@ export function Frame(): JSX.Element {
           </p>
         ))}
       </div>
-      {refusal && <SignIn key={refusal} refusal={refusal.message} />}
+      {/* Only a submit empties the fields. The node refuses again whenever the operator returns from another tab. */}
+      {refusal && <SignIn key={access.current} refusal={refusal.message} />}
     </div>
   );
 }
