@@ -122,6 +122,16 @@ describe.each(ADAPTERS)('input on %s', (adapter) => {
       expect((await calls.call('GET', `/cluster/${path}`)).status).toBe(404);
   });
 
+  it('names the methods of a route in every spelling that the platform takes for it', async () => {
+    const [usual, write] = [
+      await send(node.origin, 'POST', '/cluster/keys'),
+      await send(node.origin, 'PUT', '/cluster/KEYS'),
+    ];
+    expect([write.status, write.headers['allow']]).toEqual(
+      adapter === 'express' ? [405, usual.headers['allow']] : [404, undefined],
+    );
+  });
+
   it.each(['/cluster', '/cluster/keys', '/cluster/keys/a', '/cluster/nope'])(
     'responds with 405 to methods of no call, such as TRACE %s',
     async (path) => {

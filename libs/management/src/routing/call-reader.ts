@@ -54,9 +54,11 @@ export class CallReader {
     } as Input<Call>;
   }
 
-  /** The error for a request that no handler answers. */
-  refuseRequest(request: HttpRequest): Problem {
-    const rest = behind(request, `/${this.management.path}/`).replace(/\/$/, '');
+  /** The error for a request that no handler answers. A handler that knows its route passes it, because Express ignores capitals. */
+  refuseRequest(
+    request: HttpRequest,
+    rest = behind(request, `/${this.management.path}/`).replace(/\/$/, ''),
+  ): Problem {
     const known = this.calls.filter(({ route, path }) => patternOf(route, path).test(rest));
     const allowed = ['GET', 'PUT', 'POST', 'DELETE'].filter((each) =>
       known.some(({ method }) => method === each),

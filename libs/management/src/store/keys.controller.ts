@@ -66,7 +66,7 @@ export class KeysController {
   @Put('keys')
   put(@Req() request: HttpRequest): never {
     assertNoEmptyKey(request);
-    throw this.reader.refuseRequest(request);
+    throw this.reader.refuseRequest(request, 'keys');
   }
 
   @Route(calls.read)
