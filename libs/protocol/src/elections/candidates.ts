@@ -29,9 +29,12 @@ export class Candidates {
 
   /** Whether a session holds this election, or takes part in it. */
   isUsed(election: string, holder: string): boolean {
-    return (
-      this.sessions.has(holder) || [...this.sessions.values()].some(({ entered }) => entered.has(election))
-    );
+    return this.sessions.has(holder) || this.isListed(election);
+  }
+
+  /** Whether some node has entered this election by itself. */
+  isListed(election: string): boolean {
+    return [...this.sessions.values()].some(({ entered }) => entered.has(election));
   }
 
   /** The node that should lead this election. A starting node is only chosen if all are, and `but` only if no other is left. */

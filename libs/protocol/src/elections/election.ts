@@ -13,7 +13,14 @@ import { outlasting, type Instant } from '../instant.js';
 import { isHeld, NO_LEASE, type Lease } from '../machine.js';
 import type { Candidates } from './candidates.js';
 import type { ElectionContext } from './context.js';
-import { ELECTIONS, type ElectionContent, type ElectionOutcome, type ElectionRecord } from './machine.js';
+import type { IntactTime } from './intact-time.js';
+import {
+  ELECTIONS,
+  type ElectionContent,
+  type ElectionOutcome,
+  type ElectionRecord,
+  type OpenRole,
+} from './machine.js';
 import type { Session } from './session.js';
 
 /** Time that the preferred node has to take an election before others do, in milliseconds. */
@@ -26,6 +33,7 @@ export interface ElectionNode {
   readonly context: ElectionContext;
   readonly session: Session;
   readonly candidates: Candidates;
+  readonly intact: IntactTime;
   /** Whether this node takes elections. */
   readonly takesPart: () => boolean;
   /** Whether this node shuts down, and lets all others go first (V9). */
@@ -42,6 +50,8 @@ const IDLE: State = { type: 'idle' };
 export class Election {
   /** While false, this node is no candidate, and only releases what it holds. */
   isEntered = false;
+  /** Undefined unless this node has entered because the election is open. */
+  role: OpenRole | undefined;
   private state: State = IDLE;
   /** The write that waits for its answer, and the session that it names. */
   private writing: { readonly request: number; readonly session: string } | undefined;
@@ -54,7 +64,12 @@ export class Election {
     private readonly node: ElectionNode,
   ) {}
 
-  get lease(): Lease {
+  /** A session may survive the loss of a register. No session lists an open election, so the next leader would not wait for this one (L21). */
+  readLease(record: ElectionRecord<ElectionContent> | undefined): Lease {
+    return this.role !== undefined && record === undefined ? NO_LEASE : this.lease;
+  }
+
+  private get lease(): Lease {
     const { state, node } = this;
     return state.type === 'leading' ? node.session.lease(state.session, state.token) : NO_LEASE;
   }
@@ -77,7 +92,7 @@ export class Election {
       case 'idle':
         return this.take(record, now);
       case 'leading':
-        if (!isHeld(this.lease, now)) this.lose('expired');
+        if (!isHeld(this.readLease(record), now)) this.lose('expired');
         else if (record !== undefined && record.revision > state.token) this.lose('leaseTaken');
         else return this.rebalance(state.since, now.mono);
         return Infinity;
@@ -131,7 +146,7 @@ export class Election {
   private take(record: ElectionRecord<ElectionContent> | undefined, now: Instant): number {
     const { context, candidates, session, takesPart } = this.node;
     const id = session.id(now);
-    if (id === undefined || !this.isEntered || !takesPart()) return Infinity;
+    if (id === undefined || !this.isEntered || this.role === 'follower' || !takesPart()) return Infinity;
     const holder = record?.content.session;
     if (holder !== undefined && holder !== id && candidates.get(holder) !== undefined) {
       this.vacancy = undefined;
@@ -142,9 +157,9 @@ export class Election {
     const last = record?.content.node;
     let at = this.vacancy.since;
     // If a majority has restarted, the registers are lost, and the node that held the election may not know it yet (L1).
-    if (last === '' && !context.config.isAlone()) at += outlasting(context.config.ttlMs);
-    const first = context.config.findHeir?.(this.name, last ?? '') ?? candidates.preferred(this.name, last);
-    if (first !== context.config.self.name) at += GRACE_MS;
+    if (last === '' && !context.config.isAlone())
+      at = Math.max(at, this.findLastLoss(at) + outlasting(context.config.ttlMs));
+    at += this.countTurns(last) * GRACE_MS;
     if (this.node.goesLast()) at += 3 * GRACE_MS;
     if (now.mono < at) return at;
     if (record === undefined) this.write('', { type: 'absent' });
@@ -152,12 +167,29 @@ export class Election {
     return Infinity;
   }
 
+  /** The latest monotonic time at which a register that was missing at `missedAt` may have been lost. */
+  private findLastLoss(missedAt: number): number {
+    const { candidates, intact } = this.node;
+    // A node that has entered by itself leads on without its register.
+    if (this.role === undefined || candidates.isListed(this.name)) return missedAt;
+    return Math.min(missedAt, intact.since);
+  }
+
+  private countTurns(last: string | undefined): number {
+    const { candidates, context } = this.node;
+    const { rank, findHeir, self } = context.config;
+    const turns = rank?.(this.name, last ?? '');
+    if (turns !== undefined) return Math.max(0, turns);
+    return Number((findHeir?.(this.name, last ?? '') ?? candidates.preferred(this.name, last)) !== self.name);
+  }
+
   /** Hands over to the preferred node if the candidates have not changed for some time. */
   private rebalance(since: number, now: number): number {
     const { candidates, context } = this.node;
     const { self, rebalanceAfterMs } = context.config;
     const preferred = candidates.preferred(this.name);
-    if (preferred === undefined || preferred === self.name) return this.lease.until;
+    if (this.role !== undefined || preferred === undefined || preferred === self.name)
+      return this.lease.until;
     const at = Math.max(since, candidates.changedAt) + rebalanceAfterMs;
     if (now < at) return Math.min(at, this.lease.until);
     context.effects.push({ type: 'handOver', election: this.name });

@@ -4,6 +4,7 @@ import { NO_LEASE, type Lease } from '../machine.js';
 import { Candidates } from './candidates.js';
 import { ElectionContext } from './context.js';
 import { Election, type ElectionNode } from './election.js';
+import { IntactTime } from './intact-time.js';
 import type {
   ElectionConfig,
   ElectionContent,
@@ -12,6 +13,7 @@ import type {
   ElectionLeader,
   ElectionMachine,
   ElectionRecord,
+  OpenRole,
 } from './machine.js';
 import { Session } from './session.js';
 import { Sweep } from './sweep.js';
@@ -28,6 +30,7 @@ class Elections implements ElectionMachine {
   private readonly context: ElectionContext;
   private readonly session: Session;
   private readonly candidates: Candidates;
+  private readonly intact = new IntactTime();
   private readonly records = new Map<string, ElectionRecord<ElectionContent>>();
   private readonly entered = new Map<string, Entered>();
   /** The elections in which this node is a candidate. A new list for each change. */
@@ -49,12 +52,14 @@ class Elections implements ElectionMachine {
       context: this.context,
       session: this.session,
       candidates: this.candidates,
-      takesPart: () => !this.isLeaving,
+      intact: this.intact,
+      takesPart: () => config.isCandidate && !this.isLeaving,
       goesLast: () => this.goesLast,
     };
   }
 
   step(input: ElectionInput, now: Instant): ElectionEffect[] {
+    if (this.intact.noteTerm(this.config.findTerm?.(), now.mono)) this.changedOpen();
     this.handle(input, now);
     if (this.isChanging) return this.context.take();
     this.session.review(this.names, now);
@@ -75,7 +80,7 @@ class Elections implements ElectionMachine {
   }
 
   lease(election: string): Lease {
-    return this.entered.get(election)?.election.lease ?? NO_LEASE;
+    return this.entered.get(election)?.election.readLease(this.records.get(election)) ?? NO_LEASE;
   }
 
   leader(election: string): ElectionLeader | null {
@@ -96,7 +101,7 @@ class Elections implements ElectionMachine {
   private handle(input: ElectionInput, now: Instant): void {
     switch (input.type) {
       case 'enter':
-        return this.enter(input.election);
+        return this.enter(input.election, input.role);
       case 'exit':
         return this.exit(input.election);
       case 'session':
@@ -136,13 +141,14 @@ class Elections implements ElectionMachine {
     }
   }
 
-  private enter(name: string): void {
+  private enter(name: string, role: OpenRole | undefined): void {
     const entered = this.track(name);
     if (entered.election.isEntered) return;
     entered.election.isEntered = true;
+    entered.election.role = role;
     entered.leader = null;
     this.changed(name);
-    if (this.config.isCandidate) this.names = [...this.names, name];
+    if (this.config.isCandidate && role === undefined) this.names = [...this.names, name];
   }
 
   private exit(name: string): void {
@@ -151,7 +157,7 @@ class Elections implements ElectionMachine {
     election.isEntered = false;
     election.lose('leaving');
     this.changed(name);
-    if (this.config.isCandidate) this.names = this.names.filter((each) => each !== name);
+    if (this.names.includes(name)) this.names = this.names.filter((each) => each !== name);
   }
 
   private track(name: string): Entered {
@@ -168,6 +174,11 @@ class Elections implements ElectionMachine {
   private changed(name?: string): void {
     const changed = name === undefined ? this.entered.values() : [this.entered.get(name)];
     for (const entered of changed) if (entered !== undefined) entered.reviewAt = 0;
+  }
+
+  private changedOpen(): void {
+    for (const entered of this.entered.values())
+      if (entered.election.role !== undefined) entered.reviewAt = 0;
   }
 
   private review(name: string, entered: Entered, now: Instant): void {

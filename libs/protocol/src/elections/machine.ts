@@ -69,6 +69,12 @@ export interface ElectionConfig {
   readonly isStarting?: (node: string) => boolean;
   /** The name of the node that should follow the node `last` in this election, if that must not be left to the hash (C14). */
   readonly findHeir?: (election: string, last: string) => string | undefined;
+  /** The number of turns that this node leaves to others after the node `last`. Undefined leaves that to `findHeir` and the hash. */
+  readonly rank?: (election: string, last: string) => number | undefined;
+  /** Whether this node needs a session although it lists no election, because it may lead open ones. Default: false. */
+  readonly needsSession?: () => boolean;
+  /** Identifies the term of the cluster's leader, if one is known. Without it, open elections wait like all others (L21). */
+  readonly findTerm?: () => string | undefined;
 }
 
 /** An operation on a register, without its key. */
@@ -92,10 +98,13 @@ export type ElectionOutcome =
       readonly record: ElectionRecord<SessionContent | ElectionContent> | undefined;
     };
 
+/** The part that a node takes in an open election. */
+export type OpenRole = 'candidate' | 'follower';
+
 /** Inputs of the machine. */
 export type ElectionInput =
-  /** This node is a candidate in the election from now on. */
-  | { readonly type: 'enter'; readonly election: string }
+  /** This node is a candidate in the election from now on. In an open one it has a `role`, and its session does not list the name. */
+  | { readonly type: 'enter'; readonly election: string; readonly role?: OpenRole | undefined }
   /** This node is no longer a candidate in the election, whose work has ended. */
   | { readonly type: 'exit'; readonly election: string }
   /** A session's register has changed; undefined if it was deleted. */

@@ -45,7 +45,8 @@ export class Session {
   }
 
   nextDeadline(elections: readonly string[]): number {
-    return this.open?.holder.nextDeadline() ?? (elections.length === 0 ? Infinity : this.opensAt);
+    if (this.open !== undefined) return this.open.holder.nextDeadline();
+    return elections.length > 0 || this.context.config.needsSession?.() ? this.opensAt : Infinity;
   }
 
   /** Opens or renews the session if it is time, or if `elections` is another list than before. */

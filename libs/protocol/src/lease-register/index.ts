@@ -3,3 +3,4 @@ export * from './lease-record.js';
 export * from './lease-step.js';
 export * from './lease-timing.js';
 export { listFromText } from './stored-list.js';
+export * from './name-gate.js';

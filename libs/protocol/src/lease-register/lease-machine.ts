@@ -147,7 +147,7 @@ export class LeaseMachine {
       this.mustRead ||= input.lease.token === this.observed.lease.token;
     // A write is only executed in the era that this node knows.
     const era = input.type === 'read' ? input.era : this.observed.era;
-    this.observed.see(input.lease, now, era);
+    this.observed.see(input.lease, now, era, input.type === 'read' && input.isFree);
     this.readAt = nextPollAt(this.timing, now.mono);
     if (input.type === 'read' && input.tokenFloor) this.observed.sent(input.tokenFloor);
     if (input.type === 'read') this.compare(now);

@@ -14,6 +14,8 @@ export type LeaseInput =
       readonly era?: string | undefined;
       /** The next token must be greater, because a record with it may have been deleted (L3). */
       readonly tokenFloor?: number;
+      /** The record is missing because the name is new, so no node can lead (L21). Only the first read may say so. */
+      readonly isFree?: boolean;
     }
   /** The record may have changed. It is undefined if only a read can show it, and may be late. */
   | { readonly type: 'noticed'; readonly lease: LeaseRecord | null | undefined }

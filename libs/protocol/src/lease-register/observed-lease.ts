@@ -23,7 +23,7 @@ export interface Candidacy extends LeaseHolder {
   readonly candidate: boolean;
   /** This node wants to know the list of voters in the record (V7). Default: false. */
   readonly keepsList?: boolean;
-  /** Number of live nodes that should lead rather than this one, without `but`. `isHandover`: the lease was released. */
+  /** Number of live nodes that should lead rather than this one, without `but`. `isHandover`: the lease was released. Negative if this node is the named heir. */
   rank(but?: string, isHandover?: boolean): number;
   /** Whether the node with this incarnation shuts down, or has left. Default: false. */
   isStopping?(incarnation: string): boolean;
@@ -38,6 +38,8 @@ interface Seen {
   readonly spread: number;
   /** That delay is the one for a handover. */
   readonly isHandover: boolean;
+  /** The record is missing because the name is new. */
+  readonly isFree: boolean;
 }
 
 /** Maximum number of preferred candidates that are waited for. */
@@ -74,7 +76,7 @@ export class ObservedLease {
     return isSpent(this.lease?.token ?? 0) || isSpent(this.tokenMax);
   }
 
-  see(lease: LeaseRecord | null, now: Instant, era = this.era): void {
+  see(lease: LeaseRecord | null, now: Instant, era = this.era, isFree = false): void {
     if (lease) {
       if (!isSpent(lease.token)) this.sent(lease.token);
       this.leaseMsMax = Math.max(this.leaseMsMax, lease.durationMs);
@@ -94,7 +96,7 @@ export class ObservedLease {
     const last = lease?.holder ?? this.seen?.lease?.holder;
     const isHandover = lease?.isGivenBack === true;
     const spread = this.drawSpread(lease, last?.incarnation, isHandover);
-    this.seen = { lease, era, at: now.mono, spread, isHandover };
+    this.seen = { lease, era, at: now.mono, spread, isHandover, isFree: isFree && this.seen === undefined };
   }
 
   /** A holder whose work outlasts its shutdown lets the lease expire. That is a handover too, although the record does not show it. */
@@ -107,6 +109,7 @@ export class ObservedLease {
 
   private drawSpread(lease: LeaseRecord | null, last: string | undefined, isHandover: boolean): number {
     const rank = Math.min(this.candidacy.rank(last, isHandover), RANK_MAX);
+    if (rank < 0) return 0;
     // A node without a seat may not reach the voters, and then cannot decide (V7).
     const voters = listFromText(lease?.voters)?.voters ?? [];
     const behind = voters.length === 0 || hasSeat(voters, this.candidacy.incarnation) ? 0 : 1 / 2;
@@ -144,6 +147,7 @@ export class ObservedLease {
     if (this.eagerness === 'never') return Infinity;
     const { lease, at } = this.seen;
     const spread = this.seen.spread + (this.eagerness === 'last' ? (RANK_MAX + 1) * this.timing.rankMs : 0);
+    if (this.seen.isFree) return at;
     if (lease === null || this.isUncertain(lease)) return at + this.leaseMsMax + spread;
     if (this.isOurs(lease)) return 0;
     const wait = lease.isGivenBack ? 0 : lease.holder ? this.waitMs(lease) : this.leaseMsMax;
