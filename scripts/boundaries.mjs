@@ -88,6 +88,7 @@ const NEST_ORDER = [
   'locks',
   'rate-limiter',
   'crons',
+  'owners',
   'triggers',
   'lifecycle',
   // No feature imports a backend.

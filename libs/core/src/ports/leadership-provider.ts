@@ -48,6 +48,10 @@ export interface LeadershipProvider {
    * nodes hold elections by name themselves, which needs a quorum.
    */
   forElection?(name: string): LeadershipProvider;
+  /** @internal Like `forElection`, for a name that no node can have led within a lease, unless the system has lost writes (L21). */
+  forNewElection?(name: string): LeadershipProvider;
+  /** @internal Prepares the proof that `forNewElection` needs. */
+  expectNewElections?(): void;
   /** @internal Set by `registerLease()`. Without it, the nodes are counted. */
   readonly listKeeper?: ListKeeper;
   /** Joins the election. May be called again after `stop`. */

@@ -22,6 +22,8 @@ export interface LeaseState {
   readonly era?: string | undefined;
   /** @internal Without a record: no token of an election that was forgotten is greater (L3). */
   readonly tokenFloor?: number;
+  /** @internal Without a record: the name is new, so no node can lead (L21). */
+  readonly isFree?: boolean;
 }
 
 /**

@@ -18,7 +18,8 @@ import { RUNNING_BUSES, type ClusterBus } from './cluster-bus.js';
 import { topicHandler } from './topic-handler.js';
 import { waitForOpen, STREAM_SHARE } from '../node/open-work.js';
 import { forward } from './forwarded-calls.js';
-import { electionOf, type Elected } from '../leadership/leader-only.rules.js';
+import { electionOf, namerOf, type Elected } from '../leadership/leader-only.rules.js';
+import type { Leadership } from '../leadership/leadership.js';
 import { ApplicationFilters } from '../http/application-filters.js';
 
 /** Longest wait for peers to confirm that this node leaves, and for the last answers, in milliseconds. */
@@ -40,9 +41,13 @@ export class BusLifecycle {
       return addUntilServersClose(bus, handler);
     });
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
-    explorer.register('forward', (subscription, label, _handle, target) =>
-      forward(bus, electionOf(target.method, leadership) ?? leadership, filters, subscription, label, target),
-    );
+    explorer.register('forward', (subscription, label, _handle, target) => {
+      const own = electionOf(target.method, leadership) ?? leadership;
+      const findElection = namerOf(target.method)
+        ? (name = ''): Leadership | undefined => leadership.findCurrent?.(name)
+        : (): Leadership => own;
+      return forward(bus, findElection, filters, subscription, label, target);
+    });
     const reviewRequests = (): void => {
       const data = node.running?.data;
       if (data?.isMember) data.bus.formerLeaders?.review();

@@ -1,16 +1,18 @@
 /** `@LeaderOnly({ forward: true })`: a call as a request to the leader, with its result or error as the answer (B3, N11). */
 import { isObservable, lastValueFrom } from 'rxjs';
 import { ClusterError } from '@nest-cluster/protocol';
-import { isStream, FORWARDED } from '../../planes/index.js';
+import { isStream, FORWARDED, RequestRefusal } from '../../planes/index.js';
 import { codeOf, isObject } from '../../ports/unknown-value.js';
 import type { HandlerTarget } from '../events/handler.explorer.js';
 import {
   isTriggered,
+  namerOf,
   otherwiseOf,
   type ForwardSubscription,
   originOf,
 } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
+import { NamedLeadership } from '../leadership/named-leadership.js';
 import { checkTopic, requestLimits } from './arguments.js';
 import type { ClusterBus } from './cluster-bus.js';
 import { topicHandler } from './topic-handler.js';
@@ -45,12 +47,16 @@ const logger = new TextLogger('ClusterLeadership');
 type Outcome = Encoded | (Thrown & { readonly instances?: readonly Instance[] });
 
 /** A node of 0.9.0 passes this to `apply()`, which takes any object with a length. It sends an array without instances. */
-type Arguments = ArrayLike<unknown> & { readonly instances?: readonly Instance[] };
+type Arguments = ArrayLike<unknown> & {
+  readonly instances?: readonly Instance[];
+  /** Set if each call of the method names its own election. */
+  readonly election?: string;
+};
 
 /** Sends and answers the calls of one method. Returns a function that ends the answers. */
 export function forward(
   bus: ClusterBus,
-  leadership: Leadership,
+  findElection: (name: string | undefined) => Leadership | undefined,
   filters: ApplicationFilters,
   { method, forwarders, errors, timeoutMs = TIMEOUT_MS }: ForwardSubscription,
   label: string,
@@ -59,6 +65,11 @@ export function forward(
   const topic = FORWARDED + label;
   checkTopic(topic);
   const ask = { topic, missingMs: MISSING_MS, ...requestLimits({ timeoutMs }) };
+  const isNamed = namerOf(decorated) !== undefined;
+  if (isNamed && isTriggered(decorated))
+    throw invalid(
+      `${label} names the election of each call, so it cannot have a timer or be a listener; call it from such a method`,
+    );
   if ((otherwiseOf(decorated) ?? (isTriggered(decorated) ? 'skip' : 'throw')) === 'skip')
     throw invalid(
       `${label} is called on every node, so the leader would run it once for each; remove forward`,
@@ -79,17 +90,26 @@ export function forward(
   // Nest answers these with the last value of an Observable.
   const takesLastValue = ['http', 'graphql'].includes(originOf(decorated));
 
-  const encodeArguments = (args: readonly unknown[]): Arguments => {
+  const encodeArguments = (args: readonly unknown[], leadership: Leadership): Arguments => {
     const { result, instances } = codec.encode(args);
     const list = result as unknown[];
+    if (isNamed && leadership instanceof NamedLeadership)
+      return Object.assign({ length: list.length, instances, election: leadership.election }, list);
     return instances.length === 0 ? list : Object.assign({ length: list.length, instances }, list);
   };
-  const run = async (body: Arguments): Promise<Outcome> => {
+  const electionFor = (body: unknown): Leadership => {
+    const election = findElection((body as Arguments).election);
+    if (election !== undefined) return election;
+    throw new RequestRefusal('CLUSTER_NOT_LEADER', 'this node takes no part in the election of the call');
+  };
+  const run = async (body: Arguments, leadership?: Leadership): Promise<Outcome> => {
     try {
       const args = codec.decode({ result: Array.from(body), instances: body.instances ?? [] }, receiver);
       const result = await method.apply(instance, args as unknown[]);
       if (takesLastValue && isObservable(result))
-        return codec.encode(await lastValueFrom(await leadership.runAsLeader(() => result)));
+        return codec.encode(
+          await lastValueFrom(await (leadership ?? electionFor(body)).runAsLeader(() => result)),
+        );
       if (!isStream(result)) return codec.encode(result);
       throw invalid(`${label} returns a stream, which is not forwarded; use ClusterBus.stream() with LEADER`);
     } catch (error) {
@@ -119,7 +139,7 @@ export function forward(
     }
     throw error;
   };
-  const request = async (args: unknown): Promise<Outcome> => {
+  const request = async (args: unknown, leadership: Leadership): Promise<Outcome> => {
     // An error takes long to create, so only a leadership that may refuse is asked.
     const refusal = leadership.guarantee === 'best-effort' ? leadership.refusal?.() : undefined;
     if (refusal?.code === 'CLUSTER_NO_GUARANTEE') throw refusal;
@@ -135,15 +155,16 @@ export function forward(
   };
 
   forwarders.set(instance, {
-    runHere: async (args) => {
-      const [copy, parent] = [encodeArguments(args), traceparent()];
-      return settle(await keepOnlyWork(() => tracedHandler(topic, parent, () => run(copy))));
+    runHere: async (args, leadership) => {
+      const [copy, parent] = [encodeArguments(args, leadership), traceparent()];
+      return settle(await keepOnlyWork(() => tracedHandler(topic, parent, () => run(copy, leadership))));
     },
-    sendToLeader: (args) => bus.turn.run(async () => settle(await request(encodeArguments(args)))),
+    sendToLeader: (args, leadership) =>
+      bus.turn.run(async () => settle(await request(encodeArguments(args, leadership), leadership))),
   });
   const subscription = { type: 'message', topic, concurrency: CONCURRENCY } as const;
   return bus.handlers.add(
-    topicHandler(subscription, leadership, label, ({ body }) => run(body as Arguments)),
+    topicHandler(subscription, electionFor, label, ({ body }) => run(body as Arguments)),
   );
 }
 

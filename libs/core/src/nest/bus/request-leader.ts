@@ -17,7 +17,10 @@ export interface LeaderAsk {
 }
 
 export interface LeaderSearch {
-  readonly leadership: Pick<Leadership, 'leader'> & { readonly holdsWork?: boolean };
+  readonly leadership: Pick<Leadership, 'leader'> & {
+    readonly holdsWork?: boolean;
+    readonly isClosed?: boolean;
+  };
   readonly wait: LeaderWait;
   /** This node leaves, and no leader will take the request (N6). */
   readonly isHopeless: () => boolean;
@@ -49,6 +52,8 @@ export async function requestLeader(
         'CLUSTER_STOPPED',
         `${topic} did not run: this node leaves, and there is no leader`,
       );
+    if (leadership.isClosed === true)
+      throw new ClusterError('CLUSTER_NOT_LEADER', `${topic} did not run, because its election was closed`);
     const left = deadline - runtime.mono();
     const to = bus().node(named ?? leadership.leader?.name ?? '');
     if (left <= 0)

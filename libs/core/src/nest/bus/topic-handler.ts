@@ -22,7 +22,7 @@ const logger = new TextLogger('ClusterBus');
 
 export function topicHandler(
   { topic, concurrency }: MessageSubscription,
-  leadership: Leadership,
+  leadership: Leadership | ((body: unknown) => Leadership),
   label: string,
   handle: (message: ClusterMessage) => unknown,
   events?: ClusterEvents,
@@ -37,7 +37,11 @@ export function topicHandler(
       inCleanContext(() =>
         tracedHandler(received.topic, received.traceparent, () =>
           received.request?.route.by === 'leader'
-            ? asLeader(received, leadership, handle)
+            ? asLeader(
+                received,
+                typeof leadership === 'function' ? leadership(received.body) : leadership,
+                handle,
+              )
             : isHousekeeping(topic)
               ? answer(received, new ClusterMessage(received), handle)
               : runFrom(findOrigin(received, name), () =>

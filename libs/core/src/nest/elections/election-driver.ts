@@ -6,6 +6,7 @@ import {
   type ElectionInput,
   type ElectionMachine,
   type ElectionOutcome,
+  type OpenRole,
 } from '@nest-cluster/protocol';
 import { MachineDriver } from '../../planes/index.js';
 import type { LeadershipListener } from '../../ports/leadership-provider.js';
@@ -47,9 +48,9 @@ export class ElectionDriver {
     this.driver.feed(input);
   }
 
-  enter(election: string, listener: LeadershipListener): void {
+  enter(election: string, listener: LeadershipListener, role?: OpenRole): void {
     this.listeners.set(election, listener);
-    this.feed({ type: 'enter', election });
+    this.feed({ type: 'enter', election, role });
   }
 
   forget(election: string): void {

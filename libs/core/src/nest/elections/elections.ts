@@ -25,7 +25,7 @@ import { candidateOf } from '../leadership/leadership-lifecycle.js';
 import { WorkHold } from '../leadership/work-hold.js';
 
 /** Duration of a session without renewal, as a multiple of `leaseMs`. Sessions must outlast the election of a new leader of the cluster. */
-const LEASES = 3;
+export const SESSION_LEASES = 3;
 /** Maximum time for closing a session, in milliseconds. If all nodes stop, no leader is left to close it. */
 const CLOSE_MS = 1_000;
 
@@ -71,18 +71,26 @@ export class Elections {
     const config = {
       self,
       isCandidate,
-      ttlMs: LEASES * options.leadership.leaseMs,
+      ttlMs: SESSION_LEASES * options.leadership.leaseMs,
       rebalanceAfterMs: options.rebalanceAfterMs,
       isSweeper: () => leadership.hasLease,
       isAlone: () => this.cluster.quorum === 1,
       isStarting: (name: string) => this.isStarting(name),
       findHeir: (election: string, last: string) => this.findHeir(election, last)?.name,
+      rank: (election: string, last: string) => leadership.placing?.rank(election, last),
+      needsSession: () =>
+        isCandidate && leadership.placing?.mayOwn() === true && !this.node.running?.leadership.forElection,
+      findTerm: () => {
+        const { leader } = leadership;
+        return leader ? `${leader.token} ${leader.incarnation}` : undefined;
+      },
     };
     const driver = new ElectionDriver(config, decisions, {
       handOver: (name) => {
         // The machine asks again after each renewal. An even spread is worth neither the restart of a run (C14) nor a method (L13).
         const election = leadership.entered.get(name);
-        if (election?.hasJobRun === false && !this.offers.hasPoorerCandidate(name)) election.stepDown();
+        if (election?.hasJobRun !== false || this.offers.hasPoorerCandidate(name)) return;
+        if (!leadership.placing?.isPlaced(name)) election.resign('the elections are spread again');
       },
       failed: (error) =>
         this.logger.error(`elections by name have stopped: ${error.message}`, stackOf(error)),
@@ -91,6 +99,8 @@ export class Elections {
     for (const space of [SESSIONS, ELECTIONS])
       for (const [name, register] of decisions.registers.entries(space))
         driver.feed(inputOf(`${space}:${name}`, register));
+    // Opens the session of a node that may own elections.
+    driver.feed({ type: 'tick' });
     leadership.startElections({
       enter: (election) => this.enter(election, driver, self),
       leaders: () => driver.machine.leaders(),
@@ -100,11 +110,18 @@ export class Elections {
   /** Ends the work, and releases the elections. Work that runs longer keeps them until the session ends. */
   async release(timeoutMs: number): Promise<void> {
     const { current, leadership } = this;
-    const rests = await Promise.all(leadership.listHeld().map((election) => election.finishCalls(timeoutMs)));
+    const deadline = this.runtime.mono() + timeoutMs;
+    const measureRest = (): number => Math.max(0, Math.floor(deadline - this.runtime.mono()));
+    if (leadership.placing?.mayOwn()) await leadership.placing.bequeath(Math.floor(timeoutMs / 4));
     current?.feed({ type: 'leave' });
+    // A slow call must not hold up the calls for other elections.
+    const held = new Set(leadership.listHeld());
     await Promise.all(
-      leadership.listHeld().map((election) => election.endLeaderWork(Math.min(timeoutMs, ...rests))),
+      [...held].map(async (election) => election.endLeaderWork(await election.finishCalls(measureRest()))),
     );
+    // The node may have entered further elections meanwhile.
+    const late = leadership.listHeld().filter((election) => !held.has(election));
+    await Promise.all(late.map((election) => election.endLeaderWork(measureRest())));
     if (current === undefined || current.isWorking) return;
     // Without an answer, the session ends with its time to live.
     await settlesWithin(CLOSE_MS, current.close(), this.runtime);
@@ -116,15 +133,21 @@ export class Elections {
     await this.leadership.stopElections();
   }
 
-  private enter(leadership: NamedLeadership, driver: ElectionDriver, self: LeadershipSelf): void {
-    if (!this.options.holdWork) this.offers.offerElection(leadership.election);
-    const engine = this.node.running?.leadership.forElection?.(leadership.election);
+  private enter(leadership: NamedLeadership, driver: ElectionDriver, given: LeadershipSelf): void {
+    const { election, role, isNew } = leadership;
+    const self = role === 'follower' ? { ...given, candidate: false } : given;
+    leadership.isNew = false;
+    if (!this.options.holdWork && role === undefined) this.offers.offerElection(election);
+    const system = this.node.running?.leadership;
+    const engine =
+      (isNew ? system?.forNewElection?.(election) : undefined) ?? system?.forElection?.(election);
     if (engine !== undefined) return void this.standAt(engine, leadership, self);
     const provider = new RegisterElection(
-      leadership.election,
+      election,
       driver,
       () => this.leadership.guarantee,
       this.runtime,
+      role,
     );
     void leadership.start(provider, self);
     if (this.leadership.guarantee !== 'best-effort' || this.hasWarned) return;
@@ -161,6 +184,9 @@ export class Elections {
     const { election } = leadership;
     // One node comes first in each election, so that they are spread over the nodes.
     const rank = (but?: string): number => {
+      if (!self.candidate) return 0;
+      const placed = this.leadership.placing?.rank(election, but);
+      if (placed !== undefined) return placed;
       const others = this.cluster.nodes
         .filter(
           (node) => !node.self && node.role === 'member' && node.status === 'up' && node.incarnation !== but,

@@ -10,6 +10,7 @@ import {
   hasSubscription,
   isLeaderOnly,
   isNestTimer,
+  namerOf,
 } from '../leadership/leader-only.rules.js';
 import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import { attempt } from '../node/attempt.js';
@@ -19,6 +20,7 @@ import { RUNTIME } from '../tokens.js';
 /** The entry which says that a node announces its offers. Nodes of 0.8.0 write null, and later ones true. */
 const KNOWN = '';
 const METHOD = 'method:';
+const ELECTION = 'election:';
 
 export interface Offerer {
   readonly node: NodeInfo;
@@ -39,6 +41,10 @@ export interface OfferedMethod {
 @Injectable()
 export class LeaderOffers {
   readonly changes = new Subject<void>();
+  /** Emits the name of an election when a node that had entered it by itself has left it, or is gone. */
+  readonly withdrawals = new Subject<string>();
+  /** Whether a node is a candidate because the election is open. */
+  joinsOpen: (incarnation: string, election: string) => boolean = () => false;
   /** The keys of this node's methods, by election. */
   private readonly methods = new Map<string | undefined, Set<string>>();
   private readonly byNode = new Map<string, Offerer>();
@@ -60,6 +66,7 @@ export class LeaderOffers {
       deleted: ({ node: { incarnation }, key }) => {
         const keys = this.byNode.get(incarnation)?.keys;
         if (keys?.delete(key) === true && keys.size === 0) this.byNode.delete(incarnation);
+        if (key.startsWith(ELECTION)) this.withdrawals.next(key.slice(ELECTION.length));
       },
     });
     explorer.inspect({ instance: (instance) => this.offerMethods(instance) });
@@ -94,11 +101,11 @@ export class LeaderOffers {
   }
 
   offerElection(election: string): void {
-    this.offer(`election:${election}`);
+    this.offer(ELECTION + election);
   }
 
   withdrawElection(election: string): void {
-    void attempt('announce that it has left an election', () => this.space.delete(`election:${election}`));
+    void attempt('announce that it has left an election', () => this.space.delete(ELECTION + election));
   }
 
   offerMethod(label: string, election: string | undefined): void {
@@ -108,7 +115,13 @@ export class LeaderOffers {
   }
 
   isCandidate(incarnation: string, election: string): boolean {
-    return this.byNode.get(incarnation)?.keys.has(`election:${election}`) ?? false;
+    return (
+      this.byNode.get(incarnation)?.keys.has(ELECTION + election) || this.joinsOpen(incarnation, election)
+    );
+  }
+
+  isEnteredAnywhere(election: string): boolean {
+    return [...this.byNode.values()].some(({ keys }) => keys.has(ELECTION + election));
   }
 
   /** A node whose offers have not arrived may take part in any election. */
@@ -161,10 +174,15 @@ export class LeaderOffers {
     return offerer;
   }
 
-  /** Jobs and timers may be switched off, so they make their own offers. */
+  /** Jobs and timers may be switched off, so they make their own offers. A method whose calls name their elections belongs to none. */
   private offerMethods(instance: object): void {
     for (const [name, method] of methodsOf(prototypeOf(instance)))
-      if (isLeaderOnly(method) && !isNestTimer(method) && !hasSubscription(method, 'cron'))
+      if (
+        isLeaderOnly(method) &&
+        !isNestTimer(method) &&
+        !hasSubscription(method, 'cron') &&
+        !namerOf(method)
+      )
         this.offerMethod(`${classNameOf(instance)}.${String(name)}()`, electionNameOf(method));
   }
 

@@ -1,5 +1,5 @@
 /** One election by name for its `Leadership`. The state machine of all elections decides. */
-import type { Eagerness, Guarantee } from '@nest-cluster/protocol';
+import type { Eagerness, Guarantee, OpenRole } from '@nest-cluster/protocol';
 import type {
   LeadershipListener,
   LeadershipProvider,
@@ -18,6 +18,7 @@ export class RegisterElection implements LeadershipProvider {
     private readonly driver: ElectionDriver,
     private readonly guaranteeNow: () => Guarantee,
     private readonly runtime: Runtime,
+    private readonly role?: OpenRole,
   ) {}
 
   get guarantee(): Guarantee {
@@ -25,7 +26,7 @@ export class RegisterElection implements LeadershipProvider {
   }
 
   async start(_self: LeadershipSelf, listener: LeadershipListener): Promise<void> {
-    this.driver.enter(this.election, listener);
+    this.driver.enter(this.election, listener, this.role);
   }
 
   leadsUntil(token?: number): number {

@@ -147,16 +147,16 @@ export class YieldingCandidate {
     if (!isQuiet && now < overstay.since + limitMs) return;
     overstay.patienceMs = Math.min(2 * overstay.patienceMs, this.isIdle ? PATIENCE_MAX_MS : WORK_MS);
     const why = this.isIdle
-      ? `because ${election.holdsWork ? 'it holds its work' : 'its bootstrap hooks still run'} and ${started.name} has started`
+      ? `${election.holdsWork ? 'it holds its work' : 'its bootstrap hooks still run'} and ${started.name} has started`
       : this.timed.has(election) && this.clock.isOutvoted()
-        ? 'because its clock is wrong'
-        : `because ${started.name} has leader-only methods that this node lacks`;
+        ? 'its clock is wrong'
+        : `${started.name} has leader-only methods that this node lacks`;
     if (election.isWorking && this.isIdle)
       this.logger.warn(
-        `this node aborts its leader work after an hour, ${why}; move longer work under a lock, or out of the hooks`,
+        `this node aborts its leader work after an hour, because ${why}; move longer work under a lock, or out of the hooks`,
       );
-    else this.logger.log(`this node steps down, ${why}`);
-    election.stepDown();
+    else if (election.holdsWork) this.logger.log(`this node steps down, because ${why}`);
+    election.resign(why);
   }
 
   /** The reasons of a starting node have ended. */

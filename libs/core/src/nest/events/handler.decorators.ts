@@ -96,7 +96,8 @@ export function OnElectionAcquired<Options extends LeaderWorkOptions | undefined
 ): MethodDecorator;
 /**
  * This node became the leader of an election by name: `ElectionAcquiredEvent`. `*` in the pattern matches any characters. Default:
- * every election. A name without `*` also makes this node a candidate. The calls for different elections run at the same time, and one
+ * every election. A name without `*` also makes this node a candidate, and so does a pattern for the elections that `openElection()` has
+ * opened. The calls for different elections run at the same time, and one
  * that fails is repeated.
  */
 export function OnElectionAcquired(pattern?: string): MethodDecorator;

@@ -19,6 +19,8 @@ import {
   isTriggered,
   leads,
   markLeaderOnly,
+  namerOf,
+  type ElectionNamer,
   originOf,
   otherwiseOf,
   refusesAnyway,
@@ -75,11 +77,21 @@ type Method = (this: object, ...args: unknown[]) => unknown;
 export function LeaderOnly(options?: WithDurations<LeaderOnlyOptions>): MethodDecorator;
 /** Runs the method on the leader of the election with this name only. */
 export function LeaderOnly(election: string, options?: WithDurations<LeaderOnlyOptions>): MethodDecorator;
+/**
+ * Runs each call at the owner of the election that the function names for its arguments. A call waits through a move, and opens nothing:
+ * it rejects with `CLUSTER_NOT_LEADER` if that election is not open.
+ */
 export function LeaderOnly(
-  first: string | WithDurations<LeaderOnlyOptions> = {},
+  // oxlint-disable-next-line typescript/no-explicit-any -- `(id) => …` must compile without a type, and a decorator cannot infer it.
+  election: (...args: any[]) => string,
+  options: WithDurations<LeaderOnlyOptions> & { readonly forward: true },
+): MethodDecorator;
+export function LeaderOnly(
+  first: string | ElectionNamer | WithDurations<LeaderOnlyOptions> = {},
   second: WithDurations<LeaderOnlyOptions> = {},
 ): MethodDecorator {
-  const [election, options] = typeof first === 'string' ? [first, second] : [undefined, first];
+  const [election, options] =
+    typeof first === 'string' || typeof first === 'function' ? [first, second] : [undefined, first];
   return (target, key, descriptor) => {
     const method: unknown = descriptor?.value;
     if (typeof target === 'function' || typeof method !== 'function') {
@@ -144,7 +156,23 @@ function guard(
 ): Method {
   let hasWarned = false;
   let origin: ReturnType<typeof originOf> | undefined;
+  const runAtOwner = async (instance: object, given: unknown[], namer: Method): Promise<unknown> => {
+    const election = namer.apply(instance, given);
+    if (typeof election !== 'string')
+      throw invalidOption(`the election of ${prefixOf(instance)}${name}()`, election, 'a string');
+    const cluster = bindings.get(instance);
+    // A fake or a mock answers for all elections.
+    if (!(cluster instanceof ClusterLeadership) || cluster.openings === undefined)
+      return run.call(instance, cluster, given);
+    return run.call(
+      instance,
+      cluster.findCurrent(election) ?? (await cluster.openings.find(election)),
+      given,
+    );
+  };
   const guarded: Method = function (...given) {
+    const namer = forward && namerOf(guarded);
+    if (namer) return runAtOwner(this, given, namer);
     const leadership = electionOf(guarded, bindings.get(this));
     // A forwarded call has a wait of its own, and a skipped one has no caller who waits.
     const mayWait = isAsync && !forward && (otherwiseOf(guarded) ?? defaultOf(guarded)) === 'throw';
@@ -159,7 +187,8 @@ function guard(
     const args = forward && origin !== 'code' && origin !== 'http' ? given.slice(0, declared()) : given;
     const forwarder = forward?.forwarders.get(this);
     const call = forward
-      ? async (): Promise<unknown> => (forwarder ? forwarder.runHere(args) : method.apply(this, args))
+      ? async (): Promise<unknown> =>
+          forwarder && leadership ? forwarder.runHere(args, leadership) : method.apply(this, args)
       : (): unknown => method.apply(this, args);
     // A handover does not wait for server-sent events, which have no end.
     const hasClient = forward !== undefined || (origin !== 'code' && !metadataOf(guarded, '__sse__'));
@@ -171,7 +200,7 @@ function guard(
       return traced(`leader work ${what}`, {}, call);
     });
     if (attempt.isDone) return attempt.result;
-    if (forwarder) return forwarder.sendToLeader(args);
+    if (forwarder && leadership) return forwarder.sendToLeader(args, leadership);
     // The lease has ended since the trigger asked for it. A skipped method must not look like a finished one.
     noteSignalUse();
     if (leadership && hasSubscription(guarded, 'cron')) currentWork(leadership)?.signal.throwIfAborted();

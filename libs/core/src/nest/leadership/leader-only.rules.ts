@@ -2,6 +2,7 @@
  * Decides how `@LeaderOnly()` treats a call on a node that does not lead, depending on the method's other
  * decorators (N5).
  */
+import { ClusterError } from '@nest-cluster/protocol';
 import { isObject } from '../../ports/unknown-value.js';
 import type { ClusterLeadership } from './cluster-leadership.js';
 import type { Leadership } from './leadership.js';
@@ -36,12 +37,15 @@ export interface LeaderOnlyOptions {
 /** An alias, so that a provider of ours does not count as an application's use of the leadership. */
 export type Elected = Leadership &
   Pick<ClusterLeadership, 'election'> &
-  Partial<Pick<ClusterLeadership, 'declared'>>;
+  Partial<Pick<ClusterLeadership, 'declared' | 'findCurrent'>>;
+
+/** Returns the name of the election for the arguments of a call. */
+export type ElectionNamer = (...args: never[]) => string;
 
 /** The two ways of a forwarded call. They give the same answer. */
 export interface Forwarder {
-  runHere(args: readonly unknown[]): Promise<unknown>;
-  sendToLeader(args: readonly unknown[]): Promise<unknown>;
+  runHere(args: readonly unknown[], election: Leadership): Promise<unknown>;
+  sendToLeader(args: readonly unknown[], election: Leadership): Promise<unknown>;
 }
 
 /** A method whose calls are sent to the leader. */
@@ -72,8 +76,18 @@ const ELECTION = 'nest-cluster:election';
 export function markLeaderOnly(
   { marks }: Declaration,
   options: WithDurations<LeaderOnlyOptions>,
-  election?: string,
+  election?: string | ElectionNamer,
 ): void {
+  if (typeof election === 'string' && election.includes('*'))
+    throw new ClusterError(
+      'CLUSTER_HANDLER_INVALID',
+      `@LeaderOnly('${election}') has a pattern, but needs the name of one election. Pass a function that returns it for the arguments of a call, and { forward: true }`,
+    );
+  if (typeof election === 'function' && options.forward !== true)
+    throw new ClusterError(
+      'CLUSTER_HANDLER_INVALID',
+      '@LeaderOnly() with a function runs each call at its owner, so it needs { forward: true }',
+    );
   noteUnknown('@LeaderOnly()', options, [
     'otherwise',
     'forward',
@@ -88,6 +102,12 @@ export function markLeaderOnly(
 export function electionNameOf(method: object): string | undefined {
   const name = markOf(method, ELECTION);
   return typeof name === 'string' ? name : undefined;
+}
+
+/** Undefined unless each call of the method names its own election. */
+export function namerOf(method: object): ((...args: unknown[]) => unknown) | undefined {
+  const namer = markOf(method, ELECTION);
+  return typeof namer === 'function' ? (namer as (...args: unknown[]) => unknown) : undefined;
 }
 
 /** The election whose leader runs this method. A mock of the leadership may have no elections. */

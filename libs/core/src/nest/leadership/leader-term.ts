@@ -40,6 +40,8 @@ export class LeaderTerm {
   private readonly guarded = new Set<LeaderWork>();
   /** Called when the last of these handlers and pieces has ended. */
   renewalsEnded: (() => void) | undefined;
+  /** Why this node has ended the term by itself, if it has. */
+  whyEnded: string | undefined;
   private over = false;
   private settled = false;
 

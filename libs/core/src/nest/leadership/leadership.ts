@@ -27,6 +27,8 @@ import {
   type Fence,
 } from './current-work.js';
 import { limitDeafHandlers, workEnded, warnOfWork } from './handover.js';
+import { Reign } from './reign.js';
+import { describeEnd } from './term-ends.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms, type WorkKind } from './leader-term.js';
 import { CLEAN_UP_MS, TermReports } from './term-reports.js';
@@ -72,7 +74,7 @@ export abstract class Leadership {
   private mayLead = true;
   private standsBack = false;
   private goesLast = false;
-  private defers = false;
+  private readonly deferrals = new Set<string>();
   /** Starts the provider again as one that only follows the leader. Undefined once that has happened. */
   private startAsFollower: (() => Promise<void>) | undefined;
   /** Number of running pieces of work for which a client waits. */
@@ -87,8 +89,7 @@ export abstract class Leadership {
   private since: 'start' | 'election' | 'stepDown' = 'start';
   private incarnation: string | undefined;
   private waitingCalls = 0;
-  /** The tokens of the first and the last of this node's terms between which no other node has led. */
-  private reign: { readonly first: number; readonly last: number; isOver?: true } | undefined;
+  private reign = new Reign();
   /** The cluster itself calls `isLeader()`, and not the work in whose context that happens. */
   private isOwnQuestion = false;
   /** @internal Whether no other node can ever lead. */
@@ -103,7 +104,7 @@ export abstract class Leadership {
   /** Reports a new term of this node. */
   protected abstract reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void;
   /** Reports the end of a term of this node. */
-  protected abstract reportLost(token: number, reason: LossReason, call?: ListenerCall): void;
+  protected abstract reportLost(token: number, reason: LossReason, cause: string, call?: ListenerCall): void;
   /** Calls `act` when the listeners have received all reports. */
   protected abstract afterEvents(act: () => void): void;
   /** Reports an error of leader work that no caller receives. */
@@ -220,10 +221,15 @@ export abstract class Leadership {
 
   /** Stops leading. Another node may take over as soon as running work has ended. */
   stepDown(): void {
+    this.resign(this.isEndingWork ? 'this node is shutting down' : 'it was asked to step down');
+  }
+
+  /** @internal `stepDown()` with a reason for the log. */
+  resign(why: string): void {
     const { provider, term } = this;
     if (provider === undefined || term === undefined || term.isOver) return;
     this.since = 'stepDown';
-    this.giveUp(provider, term, 'it was asked to step down');
+    this.giveUp(provider, term, why);
   }
 
   /**
@@ -261,7 +267,7 @@ export abstract class Leadership {
   standBack(isOn: boolean): void {
     this.standsBack = isOn;
     this.provider?.setEagerness?.(this.eagerness);
-    if (isOn) this.stepDown();
+    if (isOn) this.resign('this node is not a candidate');
   }
 
   /** @internal The shutdown has begun. This node still leads if no other one does, because the list of voters must change (V2, V9). */
@@ -271,9 +277,9 @@ export abstract class Leadership {
   }
 
   /** @internal While on, this node lets all others try first. */
-  deferToOthers(isOn: boolean): void {
-    if (isOn === this.defers) return;
-    this.defers = isOn;
+  deferToOthers(isOn: boolean, cause: 'methods' | 'heir' = 'methods'): void {
+    if (isOn === this.deferrals.has(cause)) return;
+    this.deferrals[isOn ? 'add' : 'delete'](cause);
     this.provider?.setEagerness?.(this.eagerness);
   }
 
@@ -340,7 +346,7 @@ export abstract class Leadership {
       noteLead: (current) => void (known = current),
       check: () => {
         if (this.holds(known) || isNextDue?.() === false) return;
-        if (this.reign && known >= this.reign.first && this.holds(this.reign.last)) return;
+        if (this.reign.includes(known) && this.holds(this.reign.last)) return;
         throw new ClusterError(
           'CLUSTER_NOT_LEADER',
           'nothing was written, because this work has outlived the term of its node, and another leader may have begun it',
@@ -369,8 +375,13 @@ export abstract class Leadership {
     this.gate.review();
     if (this.calls === 0) return timeoutMs;
     const deadline = this.runtime.mono() + timeoutMs;
-    await holdsWithin(Math.min(timeoutMs / 2, CALLS_MS), () => this.calls === 0, this.runtime);
+    await holdsWithin(Math.min(timeoutMs / 2, this.callsMs), () => this.calls === 0, this.runtime);
     return Math.max(0, Math.floor(deadline - this.runtime.mono()));
+  }
+
+  /** @internal Undoes `finishCalls` after a move. */
+  resumeCalls(): void {
+    this.takesCalls = !this.isEndingWork && !this.goesLast;
   }
 
   /** @internal Like `endLeaderWork` for the last node, whose open requests would find no other leader. `stop` releases the lease. */
@@ -379,7 +390,7 @@ export abstract class Leadership {
     if (term === undefined || term.isOver) return this.endLeaderWork(timeoutMs);
     this.isEndingWork = this.keepsLease = true;
     this.provider?.setEagerness?.(this.eagerness);
-    term.end('this node is shutting down');
+    term.end((term.whyEnded = 'this node is shutting down'));
     this.reports?.reportEnd('steppedDown');
     const cancelLimit = limitDeafHandlers(this.unsettled, timeoutMs, this.logger, this.runtime);
     if (!(await holdsWithin(timeoutMs, () => !this.unsettled.isWorking, this.runtime)))
@@ -412,7 +423,7 @@ export abstract class Leadership {
     this.mayLead = self.candidate;
     this.incarnation = self.incarnation;
     this.since = 'start';
-    this.reign = undefined;
+    this.reign = new Reign();
     this.provider = provider;
     const listener: LeadershipListener = {
       listed,
@@ -443,10 +454,10 @@ export abstract class Leadership {
   }
 
   /** @internal Ends the candidacy for good. The lease is released when the work has ended, however long that takes (L4). */
-  async withdraw(): Promise<void> {
+  async withdraw(why: string): Promise<void> {
     this.mayLead = false;
     this.gate.review();
-    this.stepDown();
+    this.resign(why);
     await this.starting?.catch(() => undefined);
     await this.unsettled.settled();
     await this.stop();
@@ -475,9 +486,13 @@ export abstract class Leadership {
     this.gate.review();
   }
 
+  protected get callsMs(): number {
+    return CALLS_MS;
+  }
+
   private get eagerness(): Eagerness {
     if (this.isEndingWork || this.standsBack) return 'never';
-    return this.goesLast || this.defers ? 'last' : 'normal';
+    return this.goesLast || this.deferrals.size > 0 ? 'last' : 'normal';
   }
 
   /** A provider that cannot stand back would pass the lease between the nodes that shut down (V9). */
@@ -497,7 +512,7 @@ export abstract class Leadership {
       );
   }
 
-  private acquired(provider: LeadershipProvider, token: number): void {
+  protected acquired(provider: LeadershipProvider, token: number): void {
     if (this.term?.token === token) return;
     if (this.term !== undefined) this.lost(this.term.token, 'expired');
     const term = new LeaderTerm(
@@ -510,7 +525,7 @@ export abstract class Leadership {
     );
     this.term = term;
     this.openSince = this.runtime.mono();
-    this.extendReign(provider, token);
+    this.reign.extend(token, provider.followsItself?.() === true || this.isAlone());
     this.unsettled.add(term);
     this.gate.review();
     if (this.isEndingWork) {
@@ -534,7 +549,7 @@ export abstract class Leadership {
       term,
       {
         acquired: (signal, call) => this.reportAcquired(token, signal, call),
-        lost: (reason, call) => this.reportLost(token, reason, call),
+        lost: (reason, call) => this.reportLost(token, reason, describeEnd(reason, term.whyEnded), call),
         isShuttingDown: () => this.isEndingWork,
       },
       this.runtime,
@@ -542,15 +557,7 @@ export abstract class Leadership {
     this.reports.reportStart();
   }
 
-  /** A node that was cut off has not seen the other leaders, so it needs a proof that there were none. Tokens are whole numbers. */
-  private extendReign(provider: LeadershipProvider, token: number): void {
-    const { reign } = this;
-    const goesOn =
-      reign && !reign.isOver && (token === reign.last + 1 || provider.followsItself?.() || this.isAlone());
-    this.reign = { first: goesOn ? reign.first : token, last: token };
-  }
-
-  private lost(token: number, reason: LossReason): void {
+  protected lost(token: number, reason: LossReason): void {
     const { term, reports } = this;
     if (term === undefined || term.token !== token) return;
     this.term = this.reports = undefined;
@@ -574,8 +581,7 @@ export abstract class Leadership {
     if (previous?.incarnation === leader?.incarnation && previous?.token === leader?.token) return;
     this.knownLeader = leader;
     this.knownToken = leader?.token ?? this.knownToken;
-    if (this.reign && leader && leader.token > this.reign.last && leader.incarnation !== this.incarnation)
-      this.reign.isOver = true;
+    if (leader && leader.incarnation !== this.incarnation) this.reign.noteOtherLeader(leader.token);
     this.gate.review();
     if (leader !== null) this.since = 'election';
     this.reportLeader(leader, previous);
@@ -583,7 +589,7 @@ export abstract class Leadership {
 
   private giveUp(provider: LeadershipProvider, term: LeaderTerm, why: string): void {
     if (term.isOver) return;
-    term.end(why);
+    term.end((term.whyEnded = why));
     this.renewals.stop();
     const stepDown = (): void => {
       if (!term.needsRenewals) return provider.stepDown();

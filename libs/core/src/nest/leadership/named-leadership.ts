@@ -1,26 +1,47 @@
 /**
  * Leadership of this node in one election by name.
  */
-import { ClusterError, type LossReason } from '@nest-cluster/protocol';
-import type { LeaderView } from '../../ports/leadership-provider.js';
+import { ClusterError, type LossReason, type OpenRole } from '@nest-cluster/protocol';
+import type { LeadershipProvider, LeaderView } from '../../ports/leadership-provider.js';
 import { ElectionAcquiredEvent, ElectionChangedEvent, ElectionLostEvent } from './leadership-event.js';
 import type { ClusterEvents, ListenerCall } from '../events/cluster-events.js';
 import { Leadership } from './leadership.js';
-import type { Runtime } from '../../ports/runtime.js';
+import { inCleanContext } from '../../ports/clean-context.js';
+import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
 
 /** Name of the provider that keeps elections in the registers. */
 export const REGISTERS = 'registers';
 
+/** Longest time for which running calls delay the move of an open election, in milliseconds. Only the calls for its id wait meanwhile. */
+const OPEN_CALLS_MS = 10_000;
+const CONFIRM_AGAIN_MS = 250;
+
 export class NamedLeadership extends Leadership {
+  /** Set while the election is open for the whole cluster. */
+  openingId: string | undefined;
+  /** Asks the cluster whether that opening still holds. The copy of this node may lag, and nobody may begin closed work (L20). */
+  confirm: (() => Promise<boolean>) | undefined;
+  /** This node goes first in an election that no node can have led before, and has not begun yet (L21). */
+  isNew = false;
+  isClosed = false;
+  /** A lease that is no term yet, because `confirm` has not answered. */
+  private unconfirmed:
+    | { readonly provider: LeadershipProvider; readonly token: number; readonly wait: AbortController }
+    | undefined;
+
   constructor(
     readonly election: string,
     private readonly events: ClusterEvents,
     runtime: Runtime,
+    /** Undefined unless this node has entered only because the election is open. */
+    readonly role?: OpenRole,
   ) {
     super(runtime);
   }
 
   override refusal(): ClusterError {
+    if (this.isClosed)
+      return new ClusterError('CLUSTER_NOT_LEADER', `the election ${this.election} is closed`);
     if (this.holdsWork) return super.refusal();
     if (this.providerName === REGISTERS && this.guarantee === 'best-effort')
       return new ClusterError(
@@ -32,13 +53,64 @@ export class NamedLeadership extends Leadership {
     return new ClusterError('CLUSTER_NOT_LEADER', `this node does not lead ${this.election}; ${who}`);
   }
 
+  override resign(why: string): void {
+    this.unconfirmed?.provider.stepDown();
+    super.resign(why);
+  }
+
+  override resumeCalls(): void {
+    if (!this.isClosed) super.resumeCalls();
+  }
+
+  override withdraw(why: string): Promise<void> {
+    this.confirm = undefined;
+    return super.withdraw(why);
+  }
+
+  protected override get callsMs(): number {
+    return this.openingId === undefined ? super.callsMs : OPEN_CALLS_MS;
+  }
+
+  protected override acquired(provider: LeadershipProvider, token: number): void {
+    const { confirm } = this;
+    if (confirm === undefined || this.isEndingWork) return super.acquired(provider, token);
+    const wait = new AbortController();
+    this.unconfirmed = { provider, token, wait };
+    void inCleanContext(async () => {
+      while (!wait.signal.aborted) {
+        const isOpen = await confirm().catch(() => undefined);
+        if (wait.signal.aborted) return;
+        if (isOpen === false || this.isClosed) return provider.stepDown();
+        if (isOpen) {
+          this.unconfirmed = undefined;
+          return super.acquired(provider, token);
+        }
+        await pause(CONFIRM_AGAIN_MS, wait.signal, inBackground(this.runtime));
+      }
+    });
+  }
+
+  protected override lost(token: number, reason: LossReason): void {
+    const { unconfirmed } = this;
+    if (unconfirmed?.token !== token) return super.lost(token, reason);
+    this.unconfirmed = undefined;
+    unconfirmed.wait.abort();
+    unconfirmed.provider.workEnded(token);
+  }
+
+  override async stop(): Promise<void> {
+    await super.stop();
+    this.unconfirmed?.wait.abort();
+    this.unconfirmed = undefined;
+  }
+
   protected override reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void {
     this.logger.log(`this node leads ${this.election} (token ${token})`);
     this.events.emit(new ElectionAcquiredEvent(this.election, token, signal, this.runtime.wall()), call);
   }
 
-  protected override reportLost(token: number, reason: LossReason, call?: ListenerCall): void {
-    this.logger.log(`this node no longer leads ${this.election} (token ${token}): ${reason}`);
+  protected override reportLost(token: number, reason: LossReason, cause: string, call?: ListenerCall): void {
+    this.logger.log(`this node no longer leads ${this.election} (token ${token}): ${cause}`);
     this.events.emit(new ElectionLostEvent(this.election, token, reason, this.runtime.wall()), call);
   }
 

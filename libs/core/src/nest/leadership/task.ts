@@ -19,9 +19,9 @@ import { replaceSignal } from './term-reports.js';
 /** The delay doubles after each failure, in milliseconds. */
 const DELAY_MS = { min: 1_000, max: 30_000 };
 /** A call that lasts so long has worked, so earlier failures no longer count. In milliseconds. */
-const WORKING_MS = 30_000;
+export const WORKING_MS = 30_000;
 /** Work that has failed for so long counts as blocked, in milliseconds. */
-const BLOCKED_MS = 60_000;
+export const BLOCKED_MS = 60_000;
 
 export type TermEvent = LeadershipAcquiredEvent | ElectionAcquiredEvent;
 
@@ -37,7 +37,9 @@ export interface TaskMethod {
 /** Failures in a row. */
 interface Streak {
   readonly term: AbortSignal;
+  /** The monotonic times of the first and of the last failure. */
   readonly since: number;
+  readonly failedAt: number;
   /** Infinite if the call is not repeated. */
   delayMs: number;
   /** From this time on, the work counts as recovered. It is infinite during a delay. */
@@ -58,6 +60,27 @@ export class Task {
   /** A term has begun, but the call of an earlier one still runs. */
   get isWaiting(): boolean {
     return this.next?.signal.aborted === false;
+  }
+
+  get label(): string {
+    return this.method.label;
+  }
+
+  /** The last call in this term has failed, and no later one has lasted long enough to count as a success. */
+  get isTroubled(): boolean {
+    const { streak } = this;
+    return streak !== undefined && !streak.term.aborted && this.runtime.mono() < streak.endsAt;
+  }
+
+  /** The method has failed again after a minute of failures, and is still repeated. */
+  get keepsFailing(): boolean {
+    const { streak } = this;
+    return (
+      this.isTroubled &&
+      streak !== undefined &&
+      streak.endsAt === Infinity &&
+      streak.failedAt >= streak.since + BLOCKED_MS
+    );
   }
 
   /** The method has failed for good in this term, or has kept failing for a minute. */
@@ -102,9 +125,14 @@ export class Task {
   private extendStreak(term: AbortSignal): Streak {
     const [{ streak }, now] = [this, this.runtime.mono()];
     if (streak && now < streak.endsAt)
-      return { ...streak, delayMs: Math.min(2 * streak.delayMs, DELAY_MS.max), endsAt: Infinity };
+      return {
+        ...streak,
+        failedAt: now,
+        delayMs: Math.min(2 * streak.delayMs, DELAY_MS.max),
+        endsAt: Infinity,
+      };
     const delayMs = this.method.retry === false ? Infinity : DELAY_MS.min;
-    return { term, since: now, delayMs, endsAt: Infinity };
+    return { term, since: now, failedAt: now, delayMs, endsAt: Infinity };
   }
 
   /** Before a repetition, the signal of the failed call aborts, so that what it has opened is closed. */

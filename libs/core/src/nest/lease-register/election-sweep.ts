@@ -7,7 +7,7 @@ import { leaseTiming, TOKEN_LIMIT, type LeaseRecord } from '@nest-cluster/protoc
 import type { ElectionRecords } from '../../ports/lease-register.js';
 import { pause, type BackgroundRuntime } from '../../ports/runtime.js';
 import { TextLogger } from '../text-logger.js';
-import { FORGOTTEN, type NamedLeases } from './named-leases.js';
+import { FORGOTTEN, GATE, type NamedLeases } from './named-leases.js';
 import { requestInTime } from './request-in-time.js';
 import { RequestLog } from './request-log.js';
 
@@ -55,7 +55,7 @@ export class ElectionSweep {
 
   private async findUnchanged(): Promise<ReadonlyMap<string, LeaseRecord>> {
     const listed = await this.request((signal) => this.records.list(NAMES_MAX, signal));
-    const names = listed.filter((name) => name !== FORGOTTEN);
+    const names = listed.filter((name) => name !== FORGOTTEN && name !== GATE);
     const versions = new Map<string, string>();
     const unchanged = new Map<string, LeaseRecord>();
     const compare = async (name: string): Promise<void> => {

@@ -1,5 +1,5 @@
 /** The records of the elections by name on one connection. Their requests leave room for those of the cluster's lease (L17). */
-import { invariant, leaseTiming } from '@nest-cluster/protocol';
+import { invariant, leaseTiming, NameGate } from '@nest-cluster/protocol';
 import { orAborted } from '../../ports/abort.js';
 import { ConcurrencyLimit } from '../../ports/concurrency-limit.js';
 import type { LeaseRegister, LeaseServer, LeaseState } from '../../ports/lease-register.js';
@@ -9,6 +9,8 @@ import { shareTimers } from './shared-timers.js';
 
 /** Its record has the greatest token of all forgotten elections (L3). No name of an application is that long. */
 export const FORGOTTEN = 'forgotten-elections'.padEnd(257, '-');
+/** Its record is the gate for new names (L21). */
+export const GATE = 'gate-for-new-elections'.padEnd(257, '-');
 /** Number of requests under way to a system that takes no batches. */
 const REQUESTS_MAX = 64;
 
@@ -20,6 +22,7 @@ export class NamedLeases {
   private readonly batches: LeaseBatches | undefined;
   private readonly limit = new ConcurrencyLimit(REQUESTS_MAX);
   private floorRead: Promise<LeaseState> | undefined;
+  private nextProof: Promise<readonly [gate: LeaseState, floor: LeaseState]> | undefined;
 
   constructor(
     readonly server: LeaseServer,
@@ -31,8 +34,9 @@ export class NamedLeases {
       exchange && new LeaseBatches(exchange, leaseTiming(server.leaseMs).requestTimeoutMs, runtime);
   }
 
-  /** The register for a candidate. */
-  register(election: string): LeaseRegister {
+  /** The register for a candidate. If the name `isNew`, the first read may prove that it is free. */
+  register(election: string, isNew = false): LeaseRegister {
+    let mayBeFree = isNew;
     const register = this.server.register(election);
     const { read, write } = this.openRecord(election, register);
     return {
@@ -40,8 +44,14 @@ export class NamedLeases {
       tokenPlace: register.tokenPlace,
       isBatched: this.batches !== undefined,
       read: async (signal) => {
+        const needsProof = mayBeFree;
+        mayBeFree = false;
         const state = await read(signal);
         if (state.lease !== null || this.server.elections === undefined) return state;
+        if (needsProof) {
+          const [gate, floor] = await this.readProof(signal);
+          return { ...state, tokenFloor: floor.lease?.token ?? 0, isFree: NameGate.provesFree(state, gate) };
+        }
         return { ...state, tokenFloor: (await this.readFloor(signal)).lease?.token ?? 0 };
       },
       write,
@@ -67,6 +77,14 @@ export class NamedLeases {
         return (answer !== 'conflict' && answer.lease) || 'conflict';
       },
     };
+  }
+
+  /** Only a read that has not been sent yet can be shared, because the proof must be later than the missing record. */
+  private readProof(signal: AbortSignal): Promise<readonly [gate: LeaseState, floor: LeaseState]> {
+    return (this.nextProof ??= Promise.resolve().then(() => {
+      this.nextProof = undefined;
+      return Promise.all([this.openRecord(GATE).read(signal), this.openRecord(FORGOTTEN).read(signal)]);
+    }));
   }
 
   /** Elections can share a read: a candidate reads again and again while it waits a whole lease for a missing record. */

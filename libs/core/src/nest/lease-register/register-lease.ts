@@ -16,8 +16,10 @@ import { isExiting } from '../../ports/last-will.js';
 import type { LeaseServer } from '../../ports/lease-register.js';
 import { BACKGROUND_RUNTIME, type BackgroundRuntime } from '../../ports/runtime.js';
 import { ElectionSweep } from './election-sweep.js';
+import { keepGate } from './gate-keeper.js';
 import { LeaseDriver } from './lease-driver.js';
 import { LimitLog } from './limit-log.js';
+import { GATE } from './named-leases.js';
 import { SharedServer } from './shared-server.js';
 import type { Eagerness } from '@nest-cluster/protocol';
 
@@ -44,6 +46,8 @@ export class RegisterLease implements LeadershipProvider {
   private server: LeaseServer | undefined;
   private driver: LeaseDriver | undefined;
   private sweep: ElectionSweep | undefined;
+  private needsGate = false;
+  private gate: AbortController | undefined;
 
   constructor(
     readonly name: string,
@@ -51,6 +55,8 @@ export class RegisterLease implements LeadershipProvider {
     private readonly runtime: BackgroundRuntime = BACKGROUND_RUNTIME,
     /** Name of the election; undefined for the cluster's leader. */
     private readonly ofElection?: string,
+    /** Only the first start may find the name free. */
+    private isNew = false,
   ) {}
 
   get guarantee(): 'engine' | 'best-effort' {
@@ -70,12 +76,27 @@ export class RegisterLease implements LeadershipProvider {
     return new RegisterLease(this.name, this.shared, this.runtime, name);
   }
 
+  forNewElection(name: string): RegisterLease {
+    return new RegisterLease(this.name, this.shared, this.runtime, name, true);
+  }
+
+  expectNewElections(): void {
+    const { server, runtime } = this;
+    this.needsGate = true;
+    if (this.gate !== undefined || server?.elections === undefined) return;
+    this.gate = new AbortController();
+    const record = this.shared.shareLeases(server, runtime).openRecord(GATE);
+    void keepGate(record, server.leaseMs, this.gate.signal, runtime);
+  }
+
   async start(self: LeadershipSelf, listener: LeadershipListener): Promise<void> {
     await this.stop();
     const server = await this.shared.enter(self.cluster);
     this.server = server;
     const named = this.shared.shareLeases(server, this.runtime);
-    const register = this.ofElection === undefined ? server.register() : named.register(this.ofElection);
+    const register =
+      this.ofElection === undefined ? server.register() : named.register(this.ofElection, this.isNew);
+    this.isNew = false;
     if (this.ofElection === undefined && server.elections) {
       this.sweep = new ElectionSweep(named, server.elections, this.runtime);
       void this.sweep.run(() => this.leadsUntil() > 0);
@@ -86,6 +107,7 @@ export class RegisterLease implements LeadershipProvider {
     const runtime = this.ofElection === undefined ? this.runtime : named.runtime;
     this.driver = new LeaseDriver(register, server.leaseMs, self, listener, runtime, answered);
     this.driver.start();
+    if (this.needsGate) this.expectNewElections();
   }
 
   followsItself(): boolean {
@@ -122,6 +144,8 @@ export class RegisterLease implements LeadershipProvider {
   async stop(): Promise<void> {
     const { driver } = this;
     this.sweep?.stop();
+    this.gate?.abort();
+    this.gate = undefined;
     await driver?.stop();
     if (driver === undefined || this.driver !== driver) return;
     this.driver = undefined;

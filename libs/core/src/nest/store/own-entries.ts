@@ -1,6 +1,9 @@
 /** The entries that the rate limiter and `@nest-cluster/session` keep in the store. They are always conditional. */
 import { kindOf, RATE_PREFIX, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
 
+/** Precedes the name of an open election. */
+export const OPENING_PREFIX = 'nest-cluster:election:';
+
 export function isOwnEntry(key: string): boolean {
   return key.startsWith(RATE_PREFIX) || key.startsWith(WEB_SESSION_PREFIX);
 }
@@ -10,9 +13,9 @@ export function isRequestCount(key: string): boolean {
   return kindOf(`store:${key}`) === 'rateLimits';
 }
 
-/** `clear()` leaves the state of rate limits, because calls still wait for the turns that it records (Z3). */
+/** `clear()` leaves the state of rate limits, because calls still wait for the turns that it records (Z3). It closes no election (L20). */
 export function outlastsClear(key: string): boolean {
-  return key.startsWith(RATE_PREFIX);
+  return key.startsWith(RATE_PREFIX) || key.startsWith(OPENING_PREFIX);
 }
 
 /** Calls of this node's web sessions, by result. `dropped`: a save came after the end of its session. */

@@ -12,6 +12,8 @@ import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { endFence, runFenced } from '../leadership/current-work.js';
 import { Task, type TaskMethod, type TermEvent } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
+import { FailingWork } from '../owners/failing-work.js';
+import { OpenedEntries } from '../owners/opened-entries.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
@@ -36,17 +38,19 @@ export class Tasks {
     @Inject(ClusterLeadership) leadership: Partial<Pick<ClusterLeadership, 'election'>>,
     @Inject(LeaderOffers) offers: LeaderOffers,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
+    @Inject(OpenedEntries) opened: OpenedEntries,
+    @Inject(FailingWork) private readonly failing: FailingWork,
   ) {
     explorer.addRoute((handler) => {
       const { type, pattern, label } = handler;
       if (type === 'electionLost' || type === 'leadershipLost') return this.connectLosses(type, handler);
       if (type !== 'leadershipAcquired' && type !== 'electionAcquired') return undefined;
-      // With a wildcard, the application enters its elections as it needs them.
+      // With a wildcard, the application opens or enters its elections as it needs them.
       const election = pattern?.includes('*') === false ? pattern : undefined;
       if (election !== undefined) {
         leadership.election?.(election);
         this.own.declared.add(election);
-      }
+      } else if (pattern !== undefined) opened.addHandler(pattern, label);
       if (election !== undefined || type === 'leadershipAcquired') offers.offerMethod(label, election);
       return this.connect(
         type,
@@ -69,9 +73,13 @@ export class Tasks {
       // A leaving node may still win an election, to give up its seat.
       if (this.node.hasFailed) return;
       const election = electionOf(event);
-      const task =
+      const task: Task =
         tasks.get(election) ??
-        new Task(method, this.runtime, (...failure) => this.reportFailure(method.label, tasks, ...failure));
+        new Task(method, this.runtime, (...failure) => {
+          // A listener has no `around`, and fails only if the cluster does.
+          if (method.around) this.failing.noteFailure(election, task);
+          this.reportFailure(method.label, tasks, ...failure);
+        });
       tasks.set(election, task);
       void task.begin(event);
       timers.get(task)?.();

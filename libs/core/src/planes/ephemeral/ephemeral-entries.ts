@@ -31,6 +31,7 @@ export type SpaceName =
   | 'jobs'
   | 'leader'
   | 'limits'
+  | 'owners'
   | 'store'
   | 'timeouts'
   | 'topic'

@@ -1,4 +1,4 @@
-/** In production, refuses a handler whose accepted schedules would be lost in a restart, or evicted (Q1). */
+/** In production, refuses a handler whose accepted schedules would be lost in a restart, or evicted (Q1), and likewise the opening of an election (L20). */
 import { ClusterError } from '@nest-cluster/protocol';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine } from '../../../ports/store-engine.js';
@@ -29,13 +29,14 @@ export class StorageCheck {
 
   /** Throws `CLUSTER_OPTIONS_INVALID` for a danger that is known by now. */
   checkHandler(label: string): void {
-    const { sign, danger } = this;
     this.handler ??= label;
-    if (sign !== undefined && danger !== undefined)
-      throw new ClusterError(
-        'CLUSTER_OPTIONS_INVALID',
-        `${label} handles schedules in production (${sign}), but ${danger}, or accept that loss with schedulesInMemory (CLUSTER_SCHEDULES_IN_MEMORY=true)`,
-      );
+    this.refuseDanger(`${label} handles schedules`);
+  }
+
+  async checkOpening(name: string, engine: StoreEngine | undefined, shutdown: AbortSignal): Promise<void> {
+    await this.checkEngine(engine, shutdown);
+    await this.asking;
+    this.refuseDanger(`${name} was not opened: open elections must last`);
   }
 
   /** Only a node with a handler waits for the answer. Any other keeps it for the handlers of lazy modules. */
@@ -45,5 +46,14 @@ export class StorageCheck {
     this.asking ??= askAtStart(explain, this.runtime, shutdown).then((danger) => (this.danger = danger));
     const { handler } = this;
     return handler === undefined ? undefined : this.asking.then(() => this.checkHandler(handler));
+  }
+
+  private refuseDanger(use: string): void {
+    const { sign, danger } = this;
+    if (sign !== undefined && danger !== undefined)
+      throw new ClusterError(
+        'CLUSTER_OPTIONS_INVALID',
+        `${use} in production (${sign}), but ${danger}, or accept that loss with schedulesInMemory (CLUSTER_SCHEDULES_IN_MEMORY=true)`,
+      );
   }
 }

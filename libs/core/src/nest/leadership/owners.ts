@@ -1,0 +1,23 @@
+/** What leadership needs of the open elections. They are in the store, which comes later, so `nest/owners` provides this. */
+import type { Leadership } from './leadership.js';
+
+export interface Openings {
+  open(name: string): Promise<void>;
+  close(name: string): Promise<void>;
+  /** Asks the cluster, because this node may not have heard of the election yet. Rejects if it is not open. */
+  find(name: string): Promise<Leadership>;
+  /** Whether the election was closed a moment ago. */
+  isClosed(name: string): boolean;
+}
+
+export interface Placing {
+  move(name: string, to: string | undefined): Promise<void>;
+  /** The turns that this node leaves to others after the node `last`. Undefined if the election is left to the hash. */
+  rank(name: string, last: string | undefined): number | undefined;
+  /** Whether the hash must not move this election. */
+  isPlaced(name: string): boolean;
+  /** Whether this node has a handler that makes it a candidate in open elections. */
+  mayOwn(): boolean;
+  /** Names the next owners of this node's open elections. */
+  bequeath(timeoutMs: number): Promise<void>;
+}
