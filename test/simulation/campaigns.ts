@@ -64,6 +64,16 @@ export const FAULT_CAMPAIGNS: readonly Campaign[] = [
     seeds: 30,
   },
   {
+    title: 'L1, L3, L21: elections are opened, closed and moved under all faults',
+    options: '--registers --owners --minutes 2',
+    seeds: 20,
+  },
+  {
+    title: 'L21: a majority loses the registers while the owners are cut off',
+    options: '--registers --owners --minutes 2 --scenarios lostOwners',
+    seeds: 10,
+  },
+  {
     title: 'K9, X1: a leader holds the changes of bursts of lock calls back, and fails meanwhile',
     options: '--registers --nodes 3 --minutes 1 --scenarios lockBursts',
     seeds: 12,

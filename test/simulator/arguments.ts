@@ -35,6 +35,8 @@ export interface Arguments {
   readonly engine: boolean;
   /** Keeps a list of voters, as an application with a `size` does. */
   readonly listed: boolean;
+  /** Opens, closes and moves elections. */
+  readonly owners: boolean;
   /** Plays deploys and changes of the number of nodes. */
   readonly deploys: boolean;
   /** Folder of another build of the protocol, which replaces the current one. */
@@ -51,6 +53,7 @@ export const USAGE = `npm run sim -- [options]
   --disk         ... with disks that fail, and stops of all nodes
   --ephemeral    with ephemeral entries on every node, in place of a store
   --registers    with registers, locks, elections and a job on every node, in place of a store
+  --owners       ... with elections that are opened, closed and moved
   --listed       with --registers or --store: the voters are a list, as with the option size
   --bus          with messages and requests on every node, in place of a store
   --deploys      deploys and scaling, with a store and registers, by own votes or a lease in an engine
@@ -102,6 +105,7 @@ export function readArguments(args: readonly string[]): Arguments {
       bus: flag,
       engine: flag,
       listed: flag,
+      owners: flag,
     },
   });
   const maybe = (name: keyof typeof values): number | undefined => {
@@ -136,5 +140,6 @@ export function readArguments(args: readonly string[]): Arguments {
     bus: values.bus,
     engine: values.engine,
     listed: values.listed,
+    owners: values.owners,
   };
 }

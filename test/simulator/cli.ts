@@ -26,6 +26,7 @@ function describeViolation(
     deploys,
     bus,
     listed,
+    owners,
     engine,
   }: Arguments,
 ): string | undefined {
@@ -40,7 +41,7 @@ function describeViolation(
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${value}`))
     .join('');
   const { rule, what, at } = violation;
-  return `seed ${seed} breaks ${rule} at ${(at / 1_000).toFixed(3)} s: ${what}\n  npm run sim -- ${store ? '--store ' : ''}${strict ? '--strict ' : ''}${disk ? '--disk ' : ''}${ephemeral ? '--ephemeral ' : ''}${registers ? '--registers ' : ''}${deploys ? '--deploys ' : ''}${bus ? '--bus ' : ''}${listed ? '--listed ' : ''}${engine ? '--engine ' : ''}--seed ${seed}${also}`;
+  return `seed ${seed} breaks ${rule} at ${(at / 1_000).toFixed(3)} s: ${what}\n  npm run sim -- ${store ? '--store ' : ''}${strict ? '--strict ' : ''}${disk ? '--disk ' : ''}${ephemeral ? '--ephemeral ' : ''}${registers ? '--registers ' : ''}${owners ? '--owners ' : ''}${deploys ? '--deploys ' : ''}${bus ? '--bus ' : ''}${listed ? '--listed ' : ''}${engine ? '--engine ' : ''}--seed ${seed}${also}`;
 }
 
 /** Loaded on demand, because it includes everything that an application loads. */

@@ -16,7 +16,7 @@ export type Run = (
 /** Loads the build of the protocol that the arguments name. */
 export async function prepareRuns(asked: Arguments): Promise<Run> {
   const implementation = await implementationFrom(asked.protocol);
-  const { minutes, nodes, size, leaseMs, scenarios, listed, disk } = asked;
+  const { minutes, nodes, size, leaseMs, scenarios, listed, owners, disk } = asked;
   const options = {
     minutes,
     nodes,
@@ -24,6 +24,7 @@ export async function prepareRuns(asked: Arguments): Promise<Run> {
     leaseMs,
     scenarios,
     listed,
+    owners,
     disk,
     ...entriesOf(asked, implementation),
   };

@@ -13,6 +13,8 @@ export interface Settings {
   readonly voters: readonly string[] | undefined;
   /** The nodes keep a list of voters (V1). Default: they are named or counted. */
   readonly listed?: boolean;
+  /** Elections are opened, closed and moved. */
+  readonly owners?: boolean;
   /** All nodes have the same host in their address, and differ by their ports. */
   readonly singleHost?: boolean | undefined;
   readonly membership: MembershipOptions;
@@ -33,6 +35,7 @@ export interface SettingsOverrides {
   readonly size?: number | undefined;
   readonly voters?: readonly string[] | undefined;
   readonly listed?: boolean | undefined;
+  readonly owners?: boolean | undefined;
   readonly leaseMs?: number | undefined;
   readonly scenarios?: readonly string[] | undefined;
 }
@@ -82,6 +85,7 @@ export function settingsOf(seed: number, choice: SettingsOverrides = {}): Settin
     size: known ? undefined : (choice.size ?? count),
     voters: known,
     ...(choice.listed && { listed: true }),
+    ...(choice.owners && { owners: true }),
     membership: MEMBERSHIP_DEFAULTS,
     leadership: { ...LEADERSHIP_DEFAULTS, leaseMs, renewMs: leaseMs / 4, stallMs: leaseMs * 0.6 },
     network,

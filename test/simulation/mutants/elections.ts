@@ -1,5 +1,7 @@
-/** One mutant for each rule of the elections by name (L1, L6). */
+/** One mutant for each rule of the elections by name (L1, L6, L21). */
 import type { Mutant } from './mutant.js';
+
+const LOST_OWNERS = { scenarios: ['lostOwners'], options: ['--owners', '--lease', '10000'] };
 
 export const ELECTION_MUTANTS: readonly Mutant[] = [
   {
@@ -17,5 +19,29 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     find: 'holder !== undefined && holder !== id && candidates.get(holder) !== undefined',
     replace: "holder !== undefined && holder !== id && holder !== ''",
     scenarios: ['crashLeader'],
+  },
+  {
+    fault: 'an open election without a register never waits',
+    breaks: ['L21'],
+    file: 'elections/election.js',
+    find: 'Math.min(missedAt, intact.since)',
+    replace: '-Infinity',
+    ...LOST_OWNERS,
+  },
+  {
+    fault: 'a node declares an open election free for its heir without a proof',
+    breaks: ['L21'],
+    file: 'elections/election.js',
+    find: 'now.mono < at + VOUCH_MS',
+    replace: 'false',
+    ...LOST_OWNERS,
+  },
+  {
+    fault: 'a new term counts as old',
+    breaks: ['L21'],
+    file: 'elections/intact-time.js',
+    find: '[term, now]',
+    replace: '[term, -Infinity]',
+    ...LOST_OWNERS,
   },
 ];

@@ -5,6 +5,7 @@
 import { isHeld, type Random } from '@nest-cluster/protocol';
 import type { World } from '../world.js';
 import { ElectionNode } from './election-node.js';
+import { OpenElections } from './open-elections.js';
 import type { RegisterImplementation } from './register-implementation.js';
 import type { RegisterNode } from './register-node.js';
 
@@ -25,12 +26,14 @@ export class ElectionFleet {
   private readonly tokens = new Map<string, number>();
   /** Since when there are no faults. */
   private healedAt: number | undefined;
+  private readonly open: OpenElections | undefined;
 
   constructor(
     private readonly world: World,
     private readonly random: Random,
     private readonly implementation: RegisterImplementation,
   ) {
+    if (world.settings.owners) this.open = new OpenElections(world, random);
     this.poll();
   }
 
@@ -43,22 +46,24 @@ export class ElectionFleet {
   }
 
   started(node: RegisterNode): void {
-    const { world, random, implementation } = this;
-    this.nodes.set(
-      node,
-      new ElectionNode(node, {
-        createElections: implementation.createElections,
-        names: NAMES,
-        ttlMs: this.ttlMs,
-        random,
-        acquired: (by, election, token) => this.acquired(by, election, token),
-        violation: (rule, what) => world.violate(rule, what),
-      }),
-    );
+    const { world, random, implementation, open } = this;
+    const elections = new ElectionNode(node, {
+      rank: open && ((election) => open.rank(node.name, election)),
+      createElections: implementation.createElections,
+      names: NAMES,
+      ttlMs: this.ttlMs,
+      random,
+      acquired: (by, election, token) => this.acquired(by, election, token),
+      violation: (rule, what) => world.violate(rule, what),
+    });
+    this.nodes.set(node, elections);
+    open?.started(elections);
   }
 
   ended(node: RegisterNode): void {
-    this.nodes.get(node)?.end();
+    const elections = this.nodes.get(node);
+    if (elections) this.open?.ended(elections);
+    elections?.end();
     this.nodes.delete(node);
   }
 
@@ -90,6 +95,7 @@ export class ElectionFleet {
 
   private check(): void {
     const { world, healedAt } = this;
+    this.open?.check();
     const ledMs = LED.ms + LED.sessions * this.ttlMs;
     let led = 0;
     for (const name of NAMES) {

@@ -8,6 +8,7 @@ import {
   type ElectionInput,
   type ElectionMachine,
   type ElectionOutcome,
+  type OpenRole,
   type Random,
   type Register,
 } from '@nest-cluster/protocol';
@@ -24,6 +25,8 @@ export interface ElectionAround {
   readonly names: readonly string[];
   readonly ttlMs: number;
   readonly random: Random;
+  /** Set if elections are opened. */
+  readonly rank: ((election: string) => number | undefined) | undefined;
   acquired(node: ElectionNode, election: string, token: number): void;
   violation(rule: string, what: string): void;
 }
@@ -46,6 +49,13 @@ export class ElectionNode {
       ttlMs: around.ttlMs,
       rebalanceAfterMs: REBALANCE_MS,
       isAlone: () => process.view().quorum === 1,
+      ...(around.rank && {
+        rank: around.rank,
+        findTerm: () => {
+          const { leader } = process.view();
+          return leader ? `${leader.token} ${leader.node.incarnation}` : undefined;
+        },
+      }),
     });
     this.driver = new MachineDriver(
       this.machine,
@@ -59,6 +69,14 @@ export class ElectionNode {
     for (const election of around.names) this.feed({ type: 'enter', election });
   }
 
+  enter(election: string, role: OpenRole | undefined): void {
+    this.feed({ type: 'enter', election, role });
+  }
+
+  exit(election: string): void {
+    this.feed({ type: 'exit', election });
+  }
+
   stepDown(election: string): void {
     this.feed({ type: 'stepDown', election });
   }
@@ -68,7 +86,8 @@ export class ElectionNode {
     if (this.isLeaving) return;
     this.isLeaving = true;
     this.feed({ type: 'leave' });
-    for (const election of this.around.names) this.stepDown(election);
+    const led = this.around.rank ? [...this.machine.leaders().keys()] : [];
+    for (const election of new Set([...this.around.names, ...led])) this.stepDown(election);
     this.close();
   }
 

@@ -6,6 +6,7 @@ import { forgottenToken } from './forgotten-token.js';
 import { halfRecovers } from './half-recovers.js';
 import { lateAnswers } from './late-answers.js';
 import { lockBursts } from './lock-bursts.js';
+import { lostOwners } from './lost-owners.js';
 import { RegisterFleet } from './register-fleet.js';
 import type { RegisterImplementation } from './register-implementation.js';
 
@@ -13,7 +14,14 @@ export function installRegisters(world: World, implementation: RegisterImplement
   const fleet = new RegisterFleet(world, implementation);
   world.checkers.all.push(fleet);
   return {
-    scenarios: [forgetfulLeader, forgottenToken, lateAnswers, halfRecovers, lockBursts(fleet)],
+    scenarios: [
+      forgetfulLeader,
+      forgottenToken,
+      lateAnswers,
+      halfRecovers,
+      lockBursts(fleet),
+      ...(world.settings.owners ? [lostOwners] : []),
+    ],
     applies: () => true,
     longestMs: 0,
     get isReached() {

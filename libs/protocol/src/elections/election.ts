@@ -25,6 +25,8 @@ import type { Session } from './session.js';
 
 /** Time that the preferred node has to take an election before others do, in milliseconds. */
 const GRACE_MS = 250;
+/** Time after which another node declares a new election free for its heir, in milliseconds. */
+const VOUCH_MS = 25;
 /** Time until the next attempt after a failure, in milliseconds. */
 const RETRY_MS = 100;
 
@@ -159,7 +161,14 @@ export class Election {
     // If a majority has restarted, the registers are lost, and the node that held the election may not know it yet (L1).
     if (last === '' && !context.config.isAlone())
       at = Math.max(at, this.findLastLoss(at) + outlasting(context.config.ttlMs));
-    at += this.countTurns(last) * GRACE_MS;
+    const turns = this.countTurns(last);
+    // A node that has just started cannot prove that a name is new. One that can releases it, and then the heir need not wait.
+    if (last === '' && this.role !== undefined && turns > 0) {
+      if (now.mono < at + VOUCH_MS) return at + VOUCH_MS;
+      this.write('', { type: 'revision', revision });
+      return Infinity;
+    }
+    at += turns * GRACE_MS;
     if (this.node.goesLast()) at += 3 * GRACE_MS;
     if (now.mono < at) return at;
     if (record === undefined) this.write('', { type: 'absent' });

@@ -21,8 +21,8 @@ export interface OwnedElection {
   readonly owner: string | undefined;
   /** What a move would break off on this node: `calls` are waited for, and `work` keeps the election where it is. */
   readonly busyWith?: 'calls' | 'work' | undefined;
-  /** The nodes on which its work has failed. */
-  readonly failedOn?: readonly string[] | undefined;
+  /** The nodes that should not get it, such as those on which its work has failed. */
+  readonly avoids?: readonly string[] | undefined;
 }
 
 /** Elections with the same handlers and candidates. Only those are compared, or the nodes would hand them back for ever. */
@@ -93,7 +93,7 @@ export class Balancer {
       .filter(({ owner, busyWith }) => owner === this.self && busyWith !== 'work')
       .sort((one, other) => Number(one.busyWith === 'calls') - Number(other.busyWith === 'calls'));
     return listHeirs(countLoads(kind), this.self).flatMap((heir) => {
-      const at = movable.findIndex(({ failedOn }) => !failedOn?.includes(heir));
+      const at = movable.findIndex(({ avoids }) => !avoids?.includes(heir));
       return at < 0 ? [] : movable.splice(at, 1).map(({ name }) => ({ election: name, heir }));
     });
   }
@@ -115,9 +115,9 @@ function countLoads({ takers, elections }: ElectionKind): Loads {
   return loads;
 }
 
-function takeLightest({ name, failedOn }: OwnedElection, loads: Loads): string | undefined {
-  const untried = [...loads].filter(([node]) => !failedOn?.includes(node));
-  const able = untried.length > 0 ? untried : [...loads];
+function takeLightest({ name, avoids }: OwnedElection, loads: Loads): string | undefined {
+  const welcome = [...loads].filter(([node]) => !avoids?.includes(node));
+  const able = welcome.length > 0 ? welcome : [...loads];
   const least = Math.min(...able.map(([, load]) => load));
   const lightest = able.flatMap(([node, load]) => (load === least ? node : []));
   const heir = ownerOf(name, lightest);

@@ -2,7 +2,7 @@
  * Leadership that a unit test controls, for classes with leader-only methods. Needs neither a cluster nor
  * Nest.
  */
-import { ClusterError, ClusterEvents, ClusterLeadership } from '@nest-cluster/core';
+import { ClusterError, ClusterEvents, ClusterLeadership, type ElectionStatus } from '@nest-cluster/core';
 import { bindLeadership, type LeaderAttempt } from '@nest-cluster/core/internal';
 
 /** Initial state of the fake. */
@@ -23,6 +23,7 @@ type Leader = ClusterLeadership['leader'];
  */
 export class FakeLeadership extends ClusterLeadership {
   readonly #other: string | undefined;
+  readonly #open = new Set<string>();
   #controller = new AbortController();
   #isLeading: boolean;
   #token: number;
@@ -60,6 +61,25 @@ export class FakeLeadership extends ClusterLeadership {
   /** Every election by name has the same leader. */
   override election(_name: string): this {
     return this;
+  }
+
+  /** Only notes the name. No handler is called. */
+  override async openElection(name: string): Promise<void> {
+    await super.openElection(name);
+    this.#open.add(name);
+  }
+
+  override async closeElection(name: string): Promise<void> {
+    await super.closeElection(name);
+    this.#open.delete(name);
+  }
+
+  override listOpenElections(): ElectionStatus[] {
+    return [...this.#open].sort().flatMap((name) => this.peekElection(name) ?? []);
+  }
+
+  override peekElection(name: string): ElectionStatus | undefined {
+    return this.#open.has(name) ? { name, leader: this.leader, isLeader: this.#isLeading } : undefined;
   }
 
   override isLeader(): boolean {

@@ -10,7 +10,7 @@
  * A cure shows that the node was the cause. It is then spared further elections, unless it has begun such work since, with success.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ownerOf, type NodeInfo } from '@nest-cluster/protocol';
+import { chooseOwner, type NodeInfo, type OwnedElection } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
@@ -93,14 +93,14 @@ export class FailingWork {
       if (failing === undefined || !election?.isLeading || this.heirs.isMoving(election)) continue;
       if (!this.marks.has(name)) this.marks.set(name, { failedAt: this.runtime.mono() });
       this.offers.announce('failed', name, true);
-      const heir = election.hasJobRun ? undefined : this.chooseHeir(name);
+      const heir = election.hasJobRun ? undefined : this.chooseHeir(name, moves);
       if (heir !== undefined)
         moves.push({ election: name, heir, why: `${failing.label} keeps failing here` });
     }
     void this.heirs.handOver(moves);
   }
 
-  private chooseHeir(name: string): string | undefined {
+  private chooseHeir(name: string, planned: readonly PlannedMove[]): string | undefined {
     const { offers, methods } = this;
     const election = name === MAIN ? undefined : name;
     const hasMethods = ({ incarnation }: NodeInfo): boolean => {
@@ -121,10 +121,17 @@ export class FailingWork {
     );
     const takers = election === undefined ? [] : offers.listTakers(offers.listPatterns(election));
     const healthy = untried.filter((node) => takers.includes(node));
-    return ownerOf(
+    const able = (healthy.length > 0 ? healthy : untried).map(({ incarnation }) => incarnation);
+    if (able.length === 0) return undefined;
+    return chooseOwner({ name, owner: offers.self }, { takers: able, elections: this.listOwned(planned) });
+  }
+
+  private listOwned(planned: readonly PlannedMove[]): OwnedElection[] {
+    const heirs = new Map(planned.map(({ election, heir }) => [election, heir]));
+    return Array.from(this.leadership.entered, ([name, election]) => ({
       name,
-      (healthy.length > 0 ? healthy : untried).map(({ incarnation }) => incarnation),
-    );
+      owner: heirs.get(name) ?? this.heirs.findHeir(election) ?? election.leader?.incarnation,
+    }));
   }
 
   /** Tells the nodes that have failed in an election that its work succeeds here. */

@@ -68,7 +68,13 @@ export class OpenElections implements Openings {
     try {
       const stored = await this.change(name, (known) => {
         if (isOpen(known)) return undefined;
-        const [first, news] = [placement.chooseFirst(name), known ? undefined : this.former.judgeName(name)];
+        const news = known ? undefined : this.former.judgeName(name);
+        // In another system, the first node needs a witness that the name is new (L21).
+        const needsWitness = news === 'unwatched' && node.running?.leadership.forElection !== undefined;
+        const first = placement.chooseFirst(
+          name,
+          needsWitness ? this.runtime.wall() - this.former.leaseMs : Infinity,
+        );
         return { id: this.runtime.id(), ...(first && { first }), ...(news && { news }) };
       });
       await this.awaitCopy(name, stored);

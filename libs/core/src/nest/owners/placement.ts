@@ -80,9 +80,11 @@ export class Placement implements Placing {
     });
   }
 
-  /** The election counts for the returned incarnation until `forgetChoice`, so that a burst of openings is spread too. */
-  chooseFirst(name: string): string | undefined {
-    const first = this.chosen.get(name) ?? this.chooseNext({ name, owner: undefined });
+  /** The election counts for the returned incarnation until `forgetChoice`, so that a burst of openings is spread too. Nodes that have started after `startedBy` go last. */
+  chooseFirst(name: string, startedBy: number): string | undefined {
+    const young = this.offers.listWorkers().filter(({ startedAt }) => startedAt > startedBy);
+    const avoids = young.map(({ incarnation }) => incarnation);
+    const first = this.chosen.get(name) ?? this.chooseNext({ name, owner: undefined, avoids });
     this.chosen.set(name, first);
     return first;
   }
@@ -214,7 +216,7 @@ export class Placement implements Placing {
       this.failing.isTroubled(name) ||
       (this.leadership.declared.has(name) && this.methods.hasPoorerCandidate(name));
     const busyWith = mustStay ? 'work' : election.isWorking ? 'calls' : undefined;
-    return { name, owner, busyWith, failedOn: [...this.offers.listOfferers('failed', name).keys()] };
+    return { name, owner, busyWith, avoids: [...this.offers.listOfferers('failed', name).keys()] };
   }
 
   private nameOf(incarnation: string): string | undefined {
