@@ -84,6 +84,7 @@ const NEST_ORDER = [
   'cluster',
   'node-reporter',
   'elections',
+  'deputies',
   'store',
   'locks',
   'rate-limiter',

@@ -19,6 +19,7 @@ import { DISCOVERY } from './mesh/discovery/feature.js';
 import { LOCKS } from './locks/feature.js';
 import { RATE_LIMITER } from './rate-limiter/feature.js';
 import { CRONS } from './crons/feature.js';
+import { DEPUTIES } from './deputies/feature.js';
 import { OWNERS } from './owners/feature.js';
 import { TRIGGERS } from './triggers/feature.js';
 import { LocalNode } from './node/local-node.js';
@@ -44,6 +45,7 @@ export const FEATURES: readonly Feature[] = [
   COORDINATION,
   VOTERS,
   ELECTIONS,
+  DEPUTIES,
   DISK,
   STORE,
   DISCOVERY,

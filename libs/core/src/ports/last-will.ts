@@ -5,6 +5,7 @@
 
 const wills = new Set<() => void>();
 let hasBegun = false;
+let withheld = 0;
 
 /** True from before the first will is sent. Later listeners of `exit` must not find that this process leads (L1). */
 export function isExiting(): boolean {
@@ -20,8 +21,14 @@ export function addWill(will: () => void): () => void {
   };
 }
 
+/** A will would free a lease on which another node relies (L24). Returns a function that allows the wills again. */
+export function withholdWills(): () => void {
+  withheld++;
+  return () => void withheld--;
+}
+
 function executeWills(code: number): void {
-  if (hasBegun) return;
+  if (hasBegun || withheld > 0) return;
   hasBegun = true;
   // A later listener may throw, and the application may catch that. The will must stay true.
   setImmediate(() => process.exit(code));

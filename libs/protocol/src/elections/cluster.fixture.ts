@@ -21,6 +21,8 @@ export class ElectionCluster {
   /** Nodes whose operations fail. */
   readonly silent = new Set<string>();
   readonly events: string[] = [];
+  /** The term of the cluster's leader. */
+  term = 'first';
   /** Number of operations on the registers. */
   operations = 0;
   /** False: leader work goes on until `endWork`. */
@@ -37,6 +39,7 @@ export class ElectionCluster {
       ttlMs: TTL_MS,
       rebalanceAfterMs: 30_000,
       isAlone: () => false,
+      findTerm: () => this.term,
     });
     this.nodes.set(name, machine);
     for (const key of this.registers.keys()) this.feed(name, this.inputOf(key));
@@ -58,6 +61,12 @@ export class ElectionCluster {
     const keys = [...this.registers.keys()];
     this.registers.clear();
     for (const key of keys) this.reportToAll(key);
+  }
+
+  /** A leader has begun with a copy that has all sessions, but lacks this election. */
+  loseElection(election: string): void {
+    this.registers.delete(`election:${election}`);
+    this.reportToAll(`election:${election}`);
   }
 
   /** The leader work that goes on ends now. */

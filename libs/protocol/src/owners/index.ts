@@ -1,1 +1,2 @@
 export * from './balancer.js';
+export * from './deputies.js';

@@ -18,7 +18,7 @@ import { RUNNING_BUSES, type ClusterBus } from './cluster-bus.js';
 import { topicHandler } from './topic-handler.js';
 import { waitForOpen, STREAM_SHARE } from '../node/open-work.js';
 import { forward } from './forwarded-calls.js';
-import { electionOf, namerOf, type Elected } from '../leadership/leader-only.rules.js';
+import { findLead, namerOf, type Elected } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { ApplicationFilters } from '../http/application-filters.js';
 
@@ -42,10 +42,9 @@ export class BusLifecycle {
     });
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
     explorer.register('forward', (subscription, label, _handle, target) => {
-      const own = electionOf(target.method, leadership) ?? leadership;
       const findElection = namerOf(target.method)
         ? (name = ''): Leadership | undefined => leadership.findCurrent?.(name)
-        : (): Leadership => own;
+        : (): Leadership | undefined => findLead(target.method, leadership, label);
       return forward(bus, findElection, filters, subscription, label, target);
     });
     const reviewRequests = (): void => {

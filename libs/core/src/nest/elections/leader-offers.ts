@@ -1,6 +1,6 @@
 /** What each node can do as a leader: its elections by name, and its leader-only methods. */
 import { Inject, Injectable } from '@nestjs/common';
-import type { NodeInfo } from '@nest-cluster/protocol';
+import { looksRenamed, type NodeInfo } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
 import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
@@ -21,6 +21,8 @@ import { RUNTIME } from '../tokens.js';
 const KNOWN = '';
 const METHOD = 'method:';
 const ELECTION = 'election:';
+/** The node has run this method as a deputy. */
+const DEPUTY = 'deputy:';
 
 export interface Offerer {
   readonly node: NodeInfo;
@@ -87,16 +89,12 @@ export class LeaderOffers {
    */
   listRenames({ keys }: Offerer, label: string, election: string | undefined): OfferedMethod[] {
     if (keys.has(`${METHOD}${label}${suffixOf(election)}`)) return [];
-    const dot = label.indexOf('.');
-    const [start, end] = [label.slice(0, dot + 1), label.slice(dot)];
     const isOwn = (key: string): boolean => [...this.methods.values()].some((each) => each.has(key));
     return [...keys]
       .filter((key) => key.startsWith(METHOD) && !isOwn(key))
       .map(methodOfKey)
       .filter((other) =>
-        other.election === election
-          ? other.label.startsWith(start) || other.label.endsWith(end)
-          : other.label === label,
+        other.election === election ? looksRenamed(label, other.label) : other.label === label,
       );
   }
 
@@ -135,6 +133,33 @@ export class LeaderOffers {
     if (!other?.keys.has(KNOWN) || other.isFormer) return [];
     const missing = [...(this.methods.get(undefined) ?? [])].filter((key) => !other.keys.has(key));
     return missing.map((key) => key.slice(METHOD.length));
+  }
+
+  /** The labels of a node's methods for the leader of the cluster. */
+  listMethods(incarnation: string): string[] {
+    return listMainLabels(this.byNode.get(incarnation)?.keys ?? []);
+  }
+
+  listOwnMethods(): string[] {
+    return listMainLabels(this.methods.get(undefined) ?? []);
+  }
+
+  /** Whether some node has the method in an election by name, and not for the leader of the cluster. */
+  hasMoved(label: string): boolean {
+    const key = METHOD + label;
+    return [...this.byNode.values()].some(
+      ({ keys }) => !keys.has(key) && [...keys].some((each) => each.startsWith(`${key}\n`)),
+    );
+  }
+
+  noteDeputy(label: string): void {
+    this.offer(DEPUTY + label);
+  }
+
+  /** Whether the two methods belong to different kinds of processes, so that neither has replaced the other (L24). */
+  runsApart(one: string, other: string): boolean {
+    const isDeputy = ({ keys }: Offerer): boolean => keys.has(DEPUTY + one) || keys.has(DEPUTY + other);
+    return !looksRenamed(one, other) && [...this.byNode.values()].some(isDeputy);
   }
 
   countMethods(incarnation: string, election: string | undefined): number {
@@ -189,6 +214,12 @@ export class LeaderOffers {
   private offer(key: string): void {
     void attempt('announce what it does as a leader', () => this.space.write(key, true));
   }
+}
+
+function listMainLabels(keys: Iterable<string>): string[] {
+  return [...keys].flatMap((key) =>
+    key.startsWith(METHOD) && !key.includes('\n') ? key.slice(METHOD.length) : [],
+  );
 }
 
 function methodOfKey(key: string): OfferedMethod {

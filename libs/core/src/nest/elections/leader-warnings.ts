@@ -82,11 +82,15 @@ export class LeaderWarnings {
 
   private reviewMethods({ name, incarnation }: LeaderView): void {
     const missing = (): readonly string[] =>
-      this.leads(incarnation) ? this.offers.methodsMissingOn(incarnation) : [];
+      this.leads(incarnation)
+        ? this.offers
+            .methodsMissingOn(incarnation)
+            .filter((label) => !this.leadership.deputation?.find(label))
+        : [];
     if (missing().length > 0)
       this.warnings.raise(
         'CLUSTER_JOB_BLOCKED',
-        `no node runs ${missing().slice(0, NAMED_MAX).join(', ')}, because the leader ${name} lacks this code, and no candidate has all leader-only methods. Unless a deploy is under way, name an election: @LeaderOnly('name')`,
+        `no node runs ${missing().slice(0, NAMED_MAX).join(', ')}, because the leader ${name} lacks this code, and no candidate has all leader-only methods. Another node runs it once both have existed for ten minutes, unless it looks like a renamed method of the leader. Then name an election: @LeaderOnly('name')`,
         { about: 'leader-only methods', holds: () => missing().length > 0 },
       );
   }

@@ -13,7 +13,7 @@ import { ClusterLeadership, type TimerCalls } from './cluster-leadership.js';
 import { LeaderOnlyGuard } from './leader-only.guard.js';
 import { Leadership, type LeaderAttempt } from './leadership.js';
 import {
-  electionOf,
+  findLead,
   hasSubscription,
   isLocalListener,
   isTriggered,
@@ -173,7 +173,7 @@ function guard(
   const guarded: Method = function (...given) {
     const namer = forward && namerOf(guarded);
     if (namer) return runAtOwner(this, given, namer);
-    const leadership = electionOf(guarded, bindings.get(this));
+    const leadership = findLead(guarded, bindings.get(this), `${prefixOf(this)}${name}()`);
     // A forwarded call has a wait of its own, and a skipped one has no caller who waits.
     const mayWait = isAsync && !forward && (otherwiseOf(guarded) ?? defaultOf(guarded)) === 'throw';
     const election = mayWait && leadership instanceof Leadership && leadership.awaitElection();

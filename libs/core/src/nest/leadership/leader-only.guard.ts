@@ -6,7 +6,7 @@ import { Inject, Injectable, Optional, type CanActivate, type ExecutionContext }
 import { ClusterLeadership } from './cluster-leadership.js';
 import { Leadership } from './leadership.js';
 import {
-  electionOf,
+  findLead,
   hasSubscription,
   leads,
   originOf,
@@ -27,7 +27,8 @@ export class LeaderOnlyGuard implements CanActivate {
     const transport = context.getType<string>();
     if (!REQUESTS.includes(transport)) return true;
     const handler = context.getHandler();
-    const leadership = electionOf(handler, this.leadership);
+    const label = `${context.getClass().name}.${handler.name}()`;
+    const leadership = findLead(handler, this.leadership, label);
     if (hasSubscription(handler, 'forward')) return true;
     if (otherwiseOf(handler) === 'skip' && !refusesAnyway(transport)) return true;
     const admit = (): boolean => {
@@ -37,7 +38,7 @@ export class LeaderOnlyGuard implements CanActivate {
         // An event of a microservice has no waiting client. Nest would log an `RpcException`.
         origin === 'event' ? origin : transport,
         leadership,
-        `${context.getClass().name}.${handler.name}()`,
+        label,
       );
     };
     const election = leadership instanceof Leadership && leadership.awaitElection();

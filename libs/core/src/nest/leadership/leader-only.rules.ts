@@ -5,7 +5,8 @@
 import { ClusterError } from '@nest-cluster/protocol';
 import { isObject } from '../../ports/unknown-value.js';
 import type { ClusterLeadership } from './cluster-leadership.js';
-import type { Leadership } from './leadership.js';
+import { followLeadership } from './deputy-leadership.js';
+import { Leadership } from './leadership.js';
 import { subscriptionsOf } from '../events/handler.decorators.js';
 import { choiceOption, noteUnknown } from '../options/call-options.js';
 import { markOf, metadataOf, type Declaration } from '../methods.js';
@@ -37,7 +38,7 @@ export interface LeaderOnlyOptions {
 /** An alias, so that a provider of ours does not count as an application's use of the leadership. */
 export type Elected = Leadership &
   Pick<ClusterLeadership, 'election'> &
-  Partial<Pick<ClusterLeadership, 'declared' | 'findCurrent'>>;
+  Partial<Pick<ClusterLeadership, 'declared' | 'findCurrent' | 'deputation'>>;
 
 /** Returns the name of the election for the arguments of a call. */
 export type ElectionNamer = (...args: never[]) => string;
@@ -116,6 +117,28 @@ export function electionOf(method: object, leadership: Elected | undefined): Lea
   if (name === undefined || typeof leadership?.election !== 'function') return leadership;
   leadership.declared?.add?.(name);
   return leadership.election(name) ?? leadership;
+}
+
+/** Like `electionOf`, but the term of a deputy while the leader lacks the method (L24). */
+export function findLead(
+  method: object,
+  leadership: Elected | undefined,
+  label: string,
+): Leadership | undefined {
+  const election = electionOf(method, leadership);
+  return (election === leadership ? findDeputy(leadership, label) : undefined) ?? election;
+}
+
+/** `findLead` for a holder that keeps the result. */
+export function followLead(method: object, leadership: Elected, label: string): Leadership {
+  const election = electionOf(method, leadership) ?? leadership;
+  if (election !== leadership || !isLeaderOnly(method)) return election;
+  return followLeadership(leadership, () => findDeputy(leadership, label) ?? leadership);
+}
+
+/** An automatic mock has anything under any name. */
+function findDeputy(leadership: Elected | undefined, label: string): Leadership | undefined {
+  return leadership instanceof Leadership ? leadership.deputation?.find(label) : undefined;
 }
 
 /** True for methods with `@LeaderOnly()`. */

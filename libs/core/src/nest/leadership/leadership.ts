@@ -91,7 +91,7 @@ export abstract class Leadership {
   private waitingCalls = 0;
   private reign = new Reign();
   /** The cluster itself calls `isLeader()`, and not the work in whose context that happens. */
-  private isOwnQuestion = false;
+  protected isOwnQuestion = false;
   /** @internal Whether no other node can ever lead. */
   isAlone: () => boolean = () => false;
 
@@ -142,8 +142,18 @@ export abstract class Leadership {
 
   /** @internal True while this node holds the lease with this token. Also while it steps down and its work ends. */
   holds(token: number): boolean {
-    const until = this.provider?.leadsUntil(token) ?? 0;
+    const until = this.leadsUntil(token);
     return this.runtime.mono() < until;
+  }
+
+  /** @internal The monotonic time at which the lease with this token ends; 0 if this node does not hold it. */
+  leadsUntil(token: number): number {
+    return this.provider?.leadsUntil(token) ?? 0;
+  }
+
+  /** @internal */
+  findTerm(token: number): LeaderTerm | undefined {
+    return this.term?.token === token ? this.term : undefined;
   }
 
   /** @internal This node still leads, but a renewal is overdue, so no work may begin. */

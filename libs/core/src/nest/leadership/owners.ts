@@ -1,4 +1,4 @@
-/** What leadership needs of the open elections. They are in the store, which comes later, so `nest/owners` provides this. */
+/** What leadership needs of `nest/owners` and `nest/deputies`. Those need the store and the bus, which come later. */
 import type { Leadership } from './leadership.js';
 
 export interface Openings {
@@ -20,4 +20,11 @@ export interface Placing {
   mayOwn(): boolean;
   /** Names the next owners of this node's open elections. */
   bequeath(timeoutMs: number): Promise<void>;
+}
+
+export interface Deputation {
+  /** The term of a method that the leader has left to a deputy. Undefined while it belongs to the leader. */
+  find(label: string): Leadership | undefined;
+  /** The term of a deputy to which the current call belongs. */
+  findCurrent(): Leadership | undefined;
 }

@@ -6,8 +6,10 @@ import { hasPlan, hasTick, type CronRecord, type Timing } from '@nest-cluster/pr
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import type { ClusterTick } from '../crons/declaring/tick-and-events.js';
+import type { JobPlacement } from '../crons/placing/job-placement.js';
 import type { CronJobs } from '../crons/running/cron-jobs.js';
 import type { RecordCache } from '../crons/storing/record-cache.js';
+import type { LeaderOffers } from '../elections/leader-offers.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
 
@@ -17,6 +19,8 @@ const AHEAD_MS = 600_000;
 interface Parts {
   readonly jobs: CronJobs;
   readonly records: RecordCache;
+  readonly placement: JobPlacement;
+  readonly offers: LeaderOffers;
   readonly clock: ClusterClock;
   readonly runtime: Runtime;
 }
@@ -30,7 +34,7 @@ export class DoneTicks {
   constructor(
     private readonly key: string,
     private readonly timing: Timing,
-    private readonly election: Leadership,
+    private readonly timer: { readonly label: string; readonly election: Leadership },
     private readonly parts: Parts,
   ) {}
 
@@ -66,18 +70,19 @@ export class DoneTicks {
   /** By the fastest clock of the cluster. */
   private get termStart(): number {
     const { clock, runtime } = this.parts;
-    return runtime.wall() + clock.measureLead() - (runtime.mono() - this.election.openSince);
+    return runtime.wall() + clock.measureLead() - (runtime.mono() - this.timer.election.openSince);
   }
 
   /** The timers of this election that this node lacks. Each may be this timer under another name. */
   private listFormerKeys(): string[] {
-    const { jobs, records } = this.parts;
+    const [{ jobs, records, placement, offers }, { election, label }] = [this.parts, this.timer];
+    const isOfOtherKind = (key: string): boolean =>
+      placement.offersOf(key).some((other) => offers.runsApart(label, other.label));
     const isOfElection = (key: string): boolean =>
-      this.election instanceof NamedLeadership
-        ? key.endsWith(`@${this.election.election}`)
-        : !key.includes('@');
+      election instanceof NamedLeadership ? key.endsWith(`@${election.election}`) : !key.includes('@');
     return [...records.methods()].filter(
-      (key) => !jobs.all.has(key) && isOfElection(key) && records.readable(key)?.isTimer,
+      (key) =>
+        !jobs.all.has(key) && isOfElection(key) && records.readable(key)?.isTimer && !isOfOtherKind(key),
     );
   }
 

@@ -10,7 +10,7 @@ import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.j
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import {
   electionNameOf,
-  electionOf,
+  followLead,
   isLeaderOnly,
   mayWork,
   otherwiseOf,
@@ -136,7 +136,7 @@ export class Listeners {
     let name = nameListener({ label, election: named });
     for (let known = this.byName.get(name); known; known = this.byName.get((name += '+')))
       if (known.handlers[0]?.instance === instance) return known;
-    const election = electionOf(method, this.leadership) ?? this.leadership;
+    const election = followLead(method, this.leadership, label);
     const listener = new Listener(name, label, election, this.parts);
     this.byName.set(name, listener);
     if (this.hasCopy) listener.noteCopy();

@@ -15,7 +15,8 @@ import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { hasLeaderOnly } from '../leadership/leader-only.decorator.js';
 import {
   electionNameOf,
-  electionOf,
+  findLead,
+  followLead,
   mayWork,
   otherwiseOf,
   type Elected,
@@ -141,7 +142,11 @@ export class NestTimers {
   }
 
   private findElection({ target }: NestTimer): Leadership {
-    return electionOf(target.method, this.leadership) ?? this.leadership;
+    return findLead(target.method, this.leadership, target.label) ?? this.leadership;
+  }
+
+  private followElection({ target }: NestTimer): Leadership {
+    return followLead(target.method, this.leadership, target.label);
   }
 
   private mayRun(timer: NestTimer): boolean {
@@ -153,7 +158,11 @@ export class NestTimers {
     const { kind, name, job, takeRun } = timer;
     const call = (): Promise<unknown> => this.callAndReport(timer);
     if (kind === 'timeout')
-      return this.timeouts.runOnce(name, this.findElection(timer), () => this.isRegistered(timer) && call());
+      return this.timeouts.runOnce(
+        name,
+        this.followElection(timer),
+        () => this.isRegistered(timer) && call(),
+      );
     if (kind === 'interval') return !timer.recorded && this.mayRun(timer) ? call() : undefined;
     // A timer that misses its first time fires before Nest has registered it.
     if (job === undefined) return undefined;
@@ -279,7 +288,7 @@ export class NestTimers {
       target: { label },
     } = timer;
     void attempt(`record the ticks of ${label}, so it skips those between two leaders`, () => {
-      timer.recorded = this.jobs.add({ ...rest, name, label, election: this.findElection(timer) });
+      timer.recorded = this.jobs.add({ ...rest, name, label, election: this.followElection(timer) });
     });
   }
 }

@@ -17,7 +17,7 @@ import { HandlerExplorer } from '../events/handler.explorer.js';
 import { InstanceMap } from '../instance-map.js';
 import type { ClusterLeadership, TimerCalls } from '../leadership/cluster-leadership.js';
 import { isInsideWork } from '../leadership/current-work.js';
-import { electionNameOf, electionOf, otherwiseOf } from '../leadership/leader-only.rules.js';
+import { electionNameOf, findLead, otherwiseOf } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { declarationOf, type Declaration } from '../methods.js';
 import { LocalNode } from '../node/local-node.js';
@@ -90,7 +90,7 @@ export class RunRequests implements TimerCalls {
       const { instance, method, label } = timed;
       let topic = `nest-cluster:run:${label}`;
       while (bus.handlers.topics.includes(topic)) topic += '+';
-      const answers = new RunAnswers(timed, topic, () => this.findElection(timed.method), parts);
+      const answers = new RunAnswers(timed, topic, () => this.findElection(timed), parts);
       const target: Target = { timed, topic, answers, startCalls: 0, waiting: 0, shared: new Map() };
       this.targets.set(instance, new Map(this.targets.get(instance)).set(declarationOf(method), target));
       const answer = (message: ClusterMessage): Promise<RunAnswer> =>
@@ -140,13 +140,13 @@ export class RunRequests implements TimerCalls {
     return this.targets.get(instance)?.get(declarationOf(method));
   }
 
-  private findElection(method: object): Leadership {
-    return electionOf(method, this.leadership) ?? this.leadership;
+  private findElection({ method, label }: TimedMethod): Leadership {
+    return findLead(method, this.leadership, label.replace('.super.', '.')) ?? this.leadership;
   }
 
   /** Counts the call if it comes from a bootstrap hook. */
   private findCause(target: Target): Cause | undefined {
-    const election = this.findElection(target.timed.method);
+    const election = this.findElection(target.timed);
     const origin = currentOrigin();
     if (origin?.kind === 'single') return undefined;
     // The leader of this election may never come to make a call that another election or a lock has let through.
@@ -163,7 +163,7 @@ export class RunRequests implements TimerCalls {
 
   private ask(target: Target, fires: boolean, hasPromise: boolean): Promise<void> {
     const { isOpen, shutdown, state } = this.node;
-    const election = this.findElection(target.timed.method);
+    const election = this.findElection(target.timed);
     const cause = this.findCause(target);
     const source = cause?.type === 'source' ? cause.source : undefined;
     const isLed = election.leader !== null && !election.isLastLeader;
@@ -185,7 +185,7 @@ export class RunRequests implements TimerCalls {
   /** The name of the leader, if it has the method and this node may ask it. */
   private findLeader({ timed, topic }: Target): string | undefined {
     const { node, bus } = this;
-    const name = this.findElection(timed.method).leader?.name;
+    const name = this.findElection(timed).leader?.name;
     const mayAsk = node.isOpen && node.running?.data.isMember === true;
     return mayAsk && name !== undefined && bus.handlersOf(topic).includes(name) ? name : undefined;
   }

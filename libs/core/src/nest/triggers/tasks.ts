@@ -10,6 +10,7 @@ import type { Receiver } from '../events/delivery.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { endFence, runFenced } from '../leadership/current-work.js';
+import { findDeputyOf } from '../leadership/deputy-leadership.js';
 import { Task, type TaskMethod, type TermEvent } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
 import { FailingWork } from '../owners/failing-work.js';
@@ -28,12 +29,18 @@ const NO_TOKEN = -1;
 
 @Injectable()
 export class Tasks {
+  /** The labels of the handlers of a new term of the cluster's leader. */
+  private readonly starters = new Set<string>();
+
   constructor(
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(OWN_LEADERSHIP)
-    private readonly own: Pick<ClusterLeadership, 'createFence' | 'findElection' | 'declared' | 'departures'>,
+    private readonly own: Pick<
+      ClusterLeadership,
+      'createFence' | 'findElection' | 'declared' | 'departures' | 'deputyEvents'
+    >,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(ClusterLeadership) leadership: Partial<Pick<ClusterLeadership, 'election'>>,
     @Inject(LeaderOffers) offers: LeaderOffers,
@@ -52,6 +59,7 @@ export class Tasks {
         this.own.declared.add(election);
       } else if (pattern !== undefined) opened.addHandler(pattern, label);
       if (election !== undefined || type === 'leadershipAcquired') offers.offerMethod(label, election);
+      if (type === 'leadershipAcquired') this.starters.add(label);
       return this.connect(
         type,
         { ...handler, around: (event, act) => this.fence(event, act) },
@@ -90,6 +98,9 @@ export class Tasks {
         );
     };
     if (current) begin(current);
+    const deputyEvents = this.own.deputyEvents.subscribe(({ deputy, event }) => {
+      if (event.type === type && deputy.label === method.label) begin(event);
+    });
     const departures = this.own.departures.subscribe(({ election }) => {
       const task = tasks.get(election);
       if (task === undefined || task.isRunning) return;
@@ -103,6 +114,7 @@ export class Tasks {
         void (event.type === type && event.signal !== current?.signal && matches(event) && begin(event)),
       close: () => {
         departures.unsubscribe();
+        deputyEvents.unsubscribe();
         timers.forEach((cancel) => cancel());
       },
     });
@@ -111,7 +123,7 @@ export class Tasks {
   /** After a clean loss, the lease waits for its handlers. After any other, they would overwrite the state of the next leader (X8). */
   private fence(event: TermChange, act: () => unknown): Promise<void> | undefined {
     const name = electionOf(event);
-    const election = name === undefined ? this.own : this.own.findElection(name);
+    const election = name === undefined ? (findDeputyOf(event) ?? this.own) : this.own.findElection(name);
     const fence = election?.createFence(event.token) ?? this.own.createFence(NO_TOKEN);
     const finish = (): void => endFence(fence, false, this.runtime);
     const fail = (error: unknown): never => {
@@ -133,15 +145,22 @@ export class Tasks {
     const departures = this.own.departures.subscribe(({ election }) => queues.delete(election));
     // Only events of this type reach the queues.
     const handle = (event: ClusterEvent): unknown => this.fence(event as Loss, () => call(event));
+    const deliver = (event: ClusterEvent): void => {
+      if (event.type !== type || !matches(event)) return;
+      const queue = queues.get(electionOf(event)) ?? this.events.createQueue(type, handle, label);
+      queues.set(electionOf(event), queue);
+      queue.deliver(event);
+    };
+    // A class that has begun permanent work as a deputy also ends it.
+    const deputyEvents = this.own.deputyEvents.subscribe(({ deputy, event }) => {
+      const starts = [...this.starters].filter((each) => classOf(each) === classOf(label));
+      if (deputy.label === starts[0]) deliver(event);
+    });
     return this.events.attach(type, {
-      deliver: (event) => {
-        if (event.type !== type || !matches(event)) return;
-        const queue = queues.get(electionOf(event)) ?? this.events.createQueue(type, handle, label);
-        queues.set(electionOf(event), queue);
-        queue.deliver(event);
-      },
+      deliver,
       close: () => {
         departures.unsubscribe();
+        deputyEvents.unsubscribe();
         queues.forEach((queue) => queue.close());
       },
     });
@@ -186,6 +205,10 @@ export class Tasks {
 
 function electionOf(event: TermChange): string | undefined {
   return 'election' in event ? event.election : undefined;
+}
+
+function classOf(label: string): string {
+  return label.slice(0, label.indexOf('.'));
 }
 
 function nameOf(event: TermEvent): string {

@@ -1,11 +1,12 @@
 /** A leader-only `@Timeout()` runs once its process leads, unless some node has run it since that process started (L15). */
 import { Inject, Injectable } from '@nestjs/common';
 import type { ClusterEvents } from '../events/cluster-events.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { runTick } from '../leadership/current-work.js';
 import { mayWork } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { LocalNode } from '../node/local-node.js';
-import { OWN_EVENTS } from '../tokens.js';
+import { OWN_EVENTS, OWN_LEADERSHIP } from '../tokens.js';
 import { StartRuns } from './start-runs.js';
 
 @Injectable()
@@ -16,8 +17,10 @@ export class Timeouts {
     @Inject(StartRuns) private readonly runs: StartRuns,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_LEADERSHIP) leadership: Pick<ClusterLeadership, 'deputyEvents'>,
   ) {
     const review = (): void => this.due.forEach((run) => run());
+    leadership.deputyEvents.subscribe(review);
     node.register('timeouts', { opened: review });
     for (const type of ['leadershipAcquired', 'electionAcquired'] as const)
       events.subscribe(type, review, 'the timeouts of Nest');

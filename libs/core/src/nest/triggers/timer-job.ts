@@ -13,6 +13,7 @@ import type { TimerState } from '../crons/running/job-parts.js';
 import { keyOf } from '../crons/storing/keys-and-encoding.js';
 import type { RecordCache } from '../crons/storing/record-cache.js';
 import { readRecurrence } from '../crons/timing/recurrence.js';
+import type { LeaderOffers } from '../elections/leader-offers.js';
 import type { YieldingCandidate } from '../elections/yielding-candidate.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { Leadership } from '../leadership/leadership.js';
@@ -54,6 +55,7 @@ export interface TimerParts {
   readonly records: RecordCache;
   readonly placement: JobPlacement;
   readonly candidate: YieldingCandidate;
+  readonly offers: LeaderOffers;
   readonly hold: HoldRecord;
   readonly clock: ClusterClock;
   readonly node: LocalNode;
@@ -94,7 +96,7 @@ export class TimerJob implements TimerState {
     this.restedUntil = timer.isLate ? this.runningSince : 0;
     this.times = timer.times;
     this.timing = readTiming(timer.times, this.runningSince);
-    this.done = new DoneTicks(this.key, this.timing, timer.election, parts);
+    this.done = new DoneTicks(this.key, this.timing, timer, parts);
   }
 
   start(): void {

@@ -7,10 +7,13 @@ import { RECORD_MS } from '../crons/running/cron-job.js';
 import { CronJobs } from '../crons/running/cron-jobs.js';
 import { keyOf } from '../crons/storing/keys-and-encoding.js';
 import { RecordCache } from '../crons/storing/record-cache.js';
+import { LeaderOffers } from '../elections/leader-offers.js';
 import { YieldingCandidate } from '../elections/yielding-candidate.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { mainOf } from '../leadership/deputy-leadership.js';
 import { LocalNode } from '../node/local-node.js';
-import { OWN_EVENTS, RUNTIME } from '../tokens.js';
+import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { settlesWithin } from '../with-timeout.js';
 import { HoldRecord } from './hold-record.js';
 import { TimerJob, type Timer, type TimerParts } from './timer-job.js';
@@ -33,9 +36,12 @@ export class TimerJobs {
     @Inject(ClusterClock) clock: ClusterClock,
     @Inject(LocalNode) node: LocalNode,
     @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(LeaderOffers) offers: LeaderOffers,
+    @Inject(OWN_LEADERSHIP) leadership: Pick<ClusterLeadership, 'deputyEvents'>,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
-    this.parts = { jobs, records, placement, candidate, hold, clock, node, events, runtime };
+    this.parts = { jobs, records, placement, candidate, hold, clock, node, events, offers, runtime };
+    leadership.deputyEvents.subscribe(() => this.review());
     placement.subscribe((key) => key !== undefined && this.all.get(key)?.readOffers());
     records.subscribe((key) => this.all.get(key)?.readRecord());
     for (const type of ['leadershipAcquired', 'leadershipLost', 'electionAcquired', 'electionLost'] as const)
@@ -59,7 +65,7 @@ export class TimerJobs {
     for (let twin = 2; jobs.all.has(keyOf(name)); twin++) name = `${timer.name} ${twin}`;
     const job = new TimerJob({ ...timer, name }, this.parts);
     this.all.set(keyOf(name), job);
-    candidate.timed.add(timer.election);
+    candidate.timed.add(mainOf(timer.election));
     job.start();
     if (timer.isPolled) this.polling ??= onGrid(POLL_MS, () => this.review(), inBackground(runtime));
     return job;

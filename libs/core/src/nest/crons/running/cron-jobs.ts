@@ -10,7 +10,7 @@ import { LeaderOffers } from '../../elections/leader-offers.js';
 import type { ClusterEvents } from '../../events/cluster-events.js';
 import { HandlerExplorer } from '../../events/handler.explorer.js';
 import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
-import { electionNameOf, electionOf, isLeaderOnly } from '../../leadership/leader-only.rules.js';
+import { electionNameOf, followLead, isLeaderOnly } from '../../leadership/leader-only.rules.js';
 import type { Leadership } from '../../leadership/leadership.js';
 import { declarationOf } from '../../methods.js';
 import { LocalNode } from '../../node/local-node.js';
@@ -79,7 +79,7 @@ export class CronJobs {
           isLeaderOnly: isLeaderOnly(method),
         },
         // If a node that never runs the job won its election, no node would run it.
-        settings.isDisabled ? leadership : (electionOf(method, leadership) ?? leadership),
+        settings.isDisabled ? leadership : followLead(method, leadership, label),
       );
     });
     node.register('jobs', {
@@ -105,6 +105,7 @@ export class CronJobs {
     );
     for (const type of ['leadershipAcquired', 'leaderChanged', 'electionAcquired', 'nodeDown'] as const)
       events.subscribe(type, () => this.wakeSchedulers(), 'scheduled jobs');
+    leadership.deputyEvents.subscribe(() => this.wakeSchedulers());
   }
 
   /** The jobs and handlers, by the key of their method. */

@@ -1,0 +1,143 @@
+/** The leader's side of L24: it answers the reports of its deputies, and keeps its lease until they have ended. `Deputies` decides. */
+import { Inject, Injectable } from '@nestjs/common';
+import { Deputies, type MethodHolder } from '@nest-cluster/protocol';
+import { withholdWills } from '../../ports/last-will.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
+import type { ClusterBus } from '../bus/cluster-bus.js';
+import { LeaderOffers } from '../elections/leader-offers.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { LeaderTerm } from '../leadership/leader-term.js';
+import { CLEAN_UP_MS } from '../leadership/term-reports.js';
+import { attempt } from '../node/attempt.js';
+import { LocalNode } from '../node/local-node.js';
+import { kindOfNode } from '../options/node-address.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { OWN_BUS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { RECALL_TOPIC, REPORT_TOPIC, type DeputyAnswer, type DeputyRequest } from './messages.js';
+import { MethodAges } from './method-ages.js';
+
+/** After its term, the leader renews the leases of deputies that finish their calls and clean up for so long, in milliseconds. */
+const ENDING_MS = CLEAN_UP_MS + 5_000;
+
+/** The deputies of one term. */
+interface Staff {
+  readonly term: LeaderTerm;
+  readonly deputies: Deputies;
+  /** The last request of each node, by incarnation. */
+  readonly serials: Map<string, number>;
+  endedAt?: number;
+  /** Set while a deputy has a lease. */
+  release?: Cancel | undefined;
+  timer?: Cancel;
+}
+
+@Injectable()
+export class Appointments {
+  private staff: Staff | undefined;
+
+  constructor(
+    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(LeaderOffers) private readonly offers: LeaderOffers,
+    @Inject(MethodAges) private readonly ages: MethodAges,
+    @Inject(OWN_BUS) private readonly bus: ClusterBus,
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    bus.handle(REPORT_TOPIC, ({ body, from }) => this.answer(body as DeputyRequest, from));
+    offers.changes.subscribe(() => {
+      const { staff } = this;
+      if (staff?.release && !staff.term.isOver && staff.deputies.hasConflict(this.describeSelf()))
+        leadership.resign('it has got a method that must not run beside those of its deputies');
+    });
+    node.register('appointments', { closed: () => this.staff?.release?.() });
+  }
+
+  /** The base name of this node. */
+  get kind(): string {
+    return kindOfNode(this.node.started().plane.view().self.name, this.options.declaredBase);
+  }
+
+  /** The node to which this one, as the leader, has left the method. */
+  findDeputy(label: string): MethodHolder | undefined {
+    return this.staff?.release && this.staff.deputies.find(label);
+  }
+
+  /** Null unless this node has the lease of that term. */
+  private answer(request: DeputyRequest, name: string): DeputyAnswer | null {
+    const { leadership, offers, ages, node } = this;
+    const { incarnation, kind, token, serial } = request;
+    const [term, until, now] = [
+      leadership.findTerm(token),
+      leadership.leadsUntil(token),
+      this.runtime.mono(),
+    ];
+    if (term === undefined || now >= until) return null;
+    const staff: Staff =
+      this.staff?.term === term
+        ? this.staff
+        : (this.staff = { term, deputies: new Deputies(), serials: new Map() });
+    for (const known of staff.serials.keys()) if (!offers.findOfferer(known)) staff.serials.delete(known);
+    if (serial <= (staff.serials.get(incarnation) ?? 0)) return null;
+    staff.serials.set(incarnation, serial);
+    if (term.isOver) staff.endedAt ??= now;
+    const times = ages.merge(request.times);
+    const { granted, leaseMs, needsTerm } = staff.deputies.step(
+      { name, incarnation, kind, methods: new Set(offers.listMethods(incarnation)) },
+      now < (staff.endedAt ?? Infinity) + ENDING_MS
+        ? request
+        : { ...request, held: [], draining: [...request.held, ...request.draining] },
+      {
+        leader: this.describeSelf(),
+        until,
+        // A starting leader has not offered all its methods yet.
+        appoints: !term.isClosed && node.isOpen && !leadership.holdsWork,
+        measureAge: (label) => ages.measureAge(label),
+        hasMoved: (label) => offers.hasMoved(label),
+      },
+      now,
+    );
+    this.review(staff);
+    if (needsTerm && !leadership.hasJobRun)
+      leadership.resign('a deputy was lost, and the next one needs a greater token');
+    const deputies = Array.from(
+      staff.deputies.list(),
+      ([label, each]) => [label, each.name, each.incarnation] as const,
+    );
+    return { granted, leaseMs, isEnding: term.isOver, deputies, times };
+  }
+
+  private describeSelf(): MethodHolder {
+    const { name, incarnation } = this.node.started().plane.view().self;
+    return { name, incarnation, kind: this.kind, methods: new Set(this.offers.listOwnMethods()) };
+  }
+
+  private review(staff: Staff): void {
+    const now = this.runtime.mono();
+    staff.deputies.expire(now);
+    const deadline = staff.deputies.nextDeadline();
+    staff.timer?.();
+    if (deadline === Infinity) return staff.release?.();
+    staff.release ??= this.holdLease(staff);
+    staff.timer = this.runtime.background(Math.ceil(deadline - now), () => this.review(staff));
+  }
+
+  /** Neither a step down nor the will of this process may free the lease while a deputy relies on it (L4, G10). */
+  private holdLease(staff: Staff): Cancel {
+    const { term, deputies } = staff;
+    const handler = { label: 'a deputy', hasSignal: true };
+    const recall = (): void => {
+      for (const name of new Set(Array.from(deputies.list().values(), (each) => each.name)))
+        void attempt('recall its deputy', () => this.bus.send(name, RECALL_TOPIC, undefined));
+    };
+    const [restoreWills, { signal }] = [withholdWills(), term];
+    term.beginHandler(handler);
+    signal.addEventListener('abort', recall);
+    return () => {
+      staff.release = undefined;
+      signal.removeEventListener('abort', recall);
+      restoreWills();
+      term.endHandler(handler);
+    };
+  }
+}

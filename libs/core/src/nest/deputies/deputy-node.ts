@@ -1,0 +1,253 @@
+/** A node whose leader-only methods the leader lacks asks to run them, and learns who does (L24). Any other node sends nothing. */
+import { Inject, Injectable } from '@nestjs/common';
+import { inCleanContext } from '../../ports/clean-context.js';
+import type { LeadershipSelf, LeaderView } from '../../ports/leadership-provider.js';
+import type { Cancel, Runtime } from '../../ports/runtime.js';
+import type { ClusterBus } from '../bus/cluster-bus.js';
+import { LeaderOffers } from '../elections/leader-offers.js';
+import type { ClusterEvents } from '../events/cluster-events.js';
+import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { isInsideWork } from '../leadership/current-work.js';
+import { DeputyLeadership, type DeputyEvent } from '../leadership/deputy-leadership.js';
+import { candidateOf } from '../leadership/leadership-lifecycle.js';
+import type { Leadership } from '../leadership/leadership.js';
+import type { Deputation } from '../leadership/owners.js';
+import { WorkHold } from '../leadership/work-hold.js';
+import { LocalNode } from '../node/local-node.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
+import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { holdsWithin } from '../with-timeout.js';
+import { Appointments } from './appointments.js';
+import { DeputyLease } from './deputy-lease.js';
+import { RECALL_TOPIC, REPORT_TOPIC, type DeputyAnswer, type DeputyRequest } from './messages.js';
+import { MethodAges } from './method-ages.js';
+
+/** The time between two reports, in milliseconds. A deputy reports five times in the rest of its lease. */
+const REPORT_MS = { min: 50, max: 1_000, perLease: 5 };
+
+interface Post {
+  readonly deputy: DeputyLeadership;
+  readonly lease: DeputyLease;
+}
+
+@Injectable()
+export class DeputyNode implements Deputation {
+  /** By the label of the method. */
+  private readonly posts = new Map<string, Post>();
+  /** Undefined between two incarnations. */
+  private self: LeadershipSelf | undefined;
+  private serial = 0;
+  private timer: Cancel | undefined;
+  /** `overdue`: the request that is under way may lack the latest change. */
+  private reporting: 'no' | 'yes' | 'overdue' = 'no';
+  /** The term whose leader may count this node as a deputy. */
+  private bound: LeaderView | undefined;
+  private leaseMs = Infinity;
+  /** All terms of one answer are there before any work begins, because one method may call another. */
+  private held: DeputyEvent[] | undefined;
+
+  constructor(
+    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(LeaderOffers) private readonly offers: LeaderOffers,
+    @Inject(Appointments) private readonly appointments: Appointments,
+    @Inject(MethodAges) private readonly ages: MethodAges,
+    @Inject(OWN_BUS) private readonly bus: ClusterBus,
+    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(WorkHold) hold: WorkHold,
+    @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
+    @Inject(RUNTIME) private readonly runtime: Runtime,
+  ) {
+    leadership.deputation = this;
+    bus.handle(RECALL_TOPIC, () => this.reportNow());
+    offers.changes.subscribe(
+      () => this.timer === undefined && this.reporting === 'no' && this.reportLater(REPORT_MS.max),
+    );
+    events.subscribe('leaderChanged', () => this.reportNow(), 'the deputies');
+    node.register('deputies', {
+      enter: (self, running) => {
+        const candidate = candidateOf(self, running, node, hold, options);
+        this.self = {
+          ...candidate,
+          candidate: candidate.candidate && !options.holdWork && options.role === 'member',
+        };
+      },
+      opened: () => this.reportNow(),
+      handOver: (timeoutMs) => this.posts.size > 0 && this.handOver(timeoutMs),
+      stop: () => this.stop(),
+    });
+  }
+
+  find(label: string): Leadership | undefined {
+    const appointed = this.appointments.findDeputy(label);
+    const post = appointed ? this.openPost(label) : this.posts.get(label);
+    if (post === undefined) return undefined;
+    // The leader may have the method with its timer switched off, and then leaves each call to the deputy.
+    if (appointed)
+      post.lease.named = {
+        name: appointed.name,
+        incarnation: appointed.incarnation,
+        token: this.leadership.lastToken,
+      };
+    const isInCharge = appointed !== undefined || (post.deputy.leader !== null && !this.leadership.hasLease);
+    return isInCharge || isInsideWork(post.deputy) ? post.deputy : undefined;
+  }
+
+  findCurrent(): Leadership | undefined {
+    if (this.posts.size === 0) return undefined;
+    for (const { deputy } of this.posts.values()) if (isInsideWork(deputy)) return deputy;
+    return undefined;
+  }
+
+  private openPost(label: string): Post | undefined {
+    const { self, leadership, runtime } = this;
+    if (self === undefined) return undefined;
+    return this.posts.getOrInsertComputed(label, () => {
+      const deputy = new DeputyLeadership(label, this.events, (event) => this.emit(event), runtime);
+      const lease = new DeputyLease(leadership, runtime, () => this.reportNow());
+      deputy.gate = leadership.gate;
+      void deputy.start(lease, self);
+      return { deputy, lease };
+    });
+  }
+
+  private reportLater(ms: number): void {
+    this.timer?.();
+    this.timer = undefined;
+    if (this.self === undefined || (this.bound === undefined && this.listMissing().length === 0)) return;
+    this.timer = this.runtime.background(ms, () => inCleanContext(() => void this.report()));
+  }
+
+  private reportNow(): void {
+    if (this.reporting === 'no') this.reportLater(0);
+    else this.reporting = 'overdue';
+  }
+
+  private listMissing(): readonly string[] {
+    const { leader, isLastLeader } = this.leadership;
+    return leader === null || isLastLeader ? [] : this.offers.methodsMissingOn(leader.incarnation);
+  }
+
+  private listLabels(type: DeputyLease['state']['type']): string[] {
+    return [...this.posts].flatMap(([label, { lease }]) => (lease.state.type === type ? label : []));
+  }
+
+  private async report(): Promise<void> {
+    const { self, node, leadership, posts } = this;
+    this.timer = undefined;
+    const [held, draining] = [this.listLabels('held'), this.listLabels('draining')];
+    // A leader that steps down is no longer known as one, but still waits for its deputies.
+    if (leadership.lastToken > (this.bound?.token ?? Infinity)) this.endTerm();
+    const leader = this.bound ?? leadership.leader ?? undefined;
+    if (self === undefined || leader === undefined || !node.running?.data.isMember)
+      return this.reportLater(REPORT_MS.max);
+    const mayBegin = self.candidate && node.isOpen && node.state === 'member';
+    const wanted = mayBegin
+      ? this.listMissing().filter((label) => (posts.get(label)?.lease.state.type ?? 'idle') === 'idle')
+      : [];
+    const { incarnation } = self;
+    const request: DeputyRequest = {
+      incarnation,
+      kind: this.appointments.kind,
+      token: leader.token,
+      serial: ++this.serial,
+      times: this.ages.merge([]),
+      wanted,
+      held: held.filter((label) => posts.get(label)?.lease.state.type === 'held'),
+      draining,
+    };
+    await this.send(leader, request);
+    const isOverdue = this.reporting === 'overdue';
+    this.reporting = 'no';
+    const pauseMs = this.bound
+      ? Math.max(REPORT_MS.min, Math.floor(this.leaseMs / REPORT_MS.perLease))
+      : Infinity;
+    this.reportLater(isOverdue ? 0 : Math.min(pauseMs, REPORT_MS.max));
+  }
+
+  private async send(leader: LeaderView, request: DeputyRequest): Promise<void> {
+    const [sent, { self }] = [this.runtime.clocks(), this];
+    this.reporting = 'yes';
+    const timeoutMs = Math.max(REPORT_MS.min, Math.min(REPORT_MS.max, Math.floor(this.leaseMs / 3)));
+    // The leases end by themselves without an answer, and a leader of 0.9.0 gives none.
+    const answer = (await this.bus
+      .request(leader.name, REPORT_TOPIC, request, { timeoutMs: this.bound ? timeoutMs : REPORT_MS.max })
+      .catch(() => null)) as DeputyAnswer | null;
+    if (this.self !== self) return;
+    if (answer !== null) this.takeAnswer(leader, request, answer, sent);
+    const isDeputy = this.listLabels('held').length > 0 || this.listLabels('draining').length > 0;
+    // A method that has ended during the request is given back with the next one.
+    const hasLease =
+      answer !== null && answer.deputies.some(([, , incarnation]) => incarnation === request.incarnation);
+    this.bound = isDeputy || hasLease ? leader : undefined;
+  }
+
+  private takeAnswer(
+    { token }: LeaderView,
+    { wanted, held }: DeputyRequest,
+    { granted, leaseMs, isEnding, deputies, times }: DeputyAnswer,
+    sent: ReturnType<Runtime['clocks']>,
+  ): void {
+    const own = new Set(this.offers.listOwnMethods());
+    this.ages.merge(times);
+    this.leaseMs = leaseMs;
+    for (const { lease } of this.posts.values()) lease.named = null;
+    for (const [label, name, incarnation] of deputies) {
+      const post = own.has(label) ? this.openPost(label) : undefined;
+      if (post) post.lease.named = { name, incarnation, token };
+    }
+    const events: DeputyEvent[] = (this.held = []);
+    const mayBegin = !isEnding && this.node.state === 'member';
+    for (const [label, { deputy, lease }] of this.posts) {
+      const isHeld = lease.state.type === 'held';
+      if (granted.includes(label) && (isHeld || (mayBegin && wanted.includes(label))))
+        lease.grant(token, sent, leaseMs);
+      if (isHeld && (isEnding || (held.includes(label) && !granted.includes(label))))
+        void this.resign(deputy);
+    }
+    this.held = undefined;
+    for (const event of events) this.emit(event);
+  }
+
+  private emit(event: DeputyEvent): void {
+    if (this.held) return void this.held.push(event);
+    if (event.event.type === 'leadershipAcquired') this.offers.noteDeputy(event.deputy.label);
+    this.leadership.deputyEvents.next(event);
+  }
+
+  private async resign(deputy: Leadership): Promise<void> {
+    const { token } = deputy;
+    await deputy.finishCalls(Infinity);
+    if (deputy.holds(token)) deputy.resign('the term of the leader ends');
+    deputy.resumeCalls();
+  }
+
+  /** Another term has begun, so the leases of the last one have ended by now. */
+  private endTerm(): void {
+    this.bound = undefined;
+    for (const { lease } of this.posts.values()) lease.end('leaseTaken');
+  }
+
+  private async handOver(timeoutMs: number): Promise<void> {
+    const deadline = this.runtime.mono() + timeoutMs;
+    await Promise.all(
+      Array.from(this.posts.values(), async ({ deputy }) =>
+        deputy.endLeaderWork(await deputy.finishCalls(timeoutMs)),
+      ),
+    );
+    await holdsWithin(
+      Math.min(REPORT_MS.max, deadline - this.runtime.mono()),
+      () => this.bound === undefined,
+      this.runtime,
+    );
+  }
+
+  private async stop(): Promise<void> {
+    const posts = [...this.posts.values()];
+    this.self = this.bound = undefined;
+    this.timer?.();
+    this.timer = undefined;
+    this.posts.clear();
+    await Promise.all(posts.map(({ deputy }) => deputy.stop()));
+  }
+}

@@ -1,0 +1,29 @@
+/** The messages between the leader and its deputies. */
+import type { DeputyReport } from '@nest-cluster/protocol';
+
+/** A request to the leader with a `DeputyRequest`. */
+export const REPORT_TOPIC = 'nest-cluster:deputies';
+/** The leader asks a deputy to report at once. */
+export const RECALL_TOPIC = 'nest-cluster:recall';
+
+/** Since when some node has had each method, by the clock of the cluster. */
+export type MethodTimes = readonly (readonly [label: string, since: number])[];
+
+export interface DeputyRequest extends DeputyReport {
+  readonly incarnation: string;
+  readonly kind: string;
+  /** The token of the term that the report is about. */
+  readonly token: number;
+  /** Grows with each request of an incarnation. */
+  readonly serial: number;
+  readonly times: MethodTimes;
+}
+
+export interface DeputyAnswer {
+  readonly granted: readonly string[];
+  readonly leaseMs: number;
+  /** The leader waits for the deputy to end its work. */
+  readonly isEnding: boolean;
+  readonly deputies: readonly (readonly [label: string, name: string, incarnation: string])[];
+  readonly times: MethodTimes;
+}

@@ -1,0 +1,76 @@
+/** The term of one leader-only method that the leader of the cluster lacks, and has left to a deputy (L24). `nest/deputies` drives it. */
+import type { LossReason } from '@nest-cluster/protocol';
+import type { Runtime } from '../../ports/runtime.js';
+import { attachCall, type ClusterEvents, type ListenerCall } from '../events/cluster-events.js';
+import { LeadershipAcquiredEvent, LeadershipLostEvent } from './leadership-event.js';
+import { Leadership } from './leadership.js';
+
+/** Only the handlers of that method get the event, because this node does not lead the cluster. */
+export interface DeputyEvent {
+  readonly deputy: DeputyLeadership;
+  readonly event: LeadershipAcquiredEvent | LeadershipLostEvent;
+}
+
+const deputies = new WeakMap<object, DeputyLeadership>();
+
+/** Undefined for an event of an election. */
+export function findDeputyOf(event: object): DeputyLeadership | undefined {
+  return deputies.get(event);
+}
+
+export class DeputyLeadership extends Leadership {
+  constructor(
+    readonly label: string,
+    private readonly events: ClusterEvents,
+    private readonly emit: (event: DeputyEvent) => void,
+    runtime: Runtime,
+  ) {
+    super(runtime);
+  }
+
+  protected override reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void {
+    this.logger.log(`this node runs ${this.label} for the leader, which lacks it (token ${token})`);
+    this.report(new LeadershipAcquiredEvent(token, signal, this.runtime.wall()), call);
+  }
+
+  protected override reportLost(token: number, reason: LossReason, cause: string, call?: ListenerCall): void {
+    this.logger.log(`this node no longer runs ${this.label} for the leader (token ${token}): ${cause}`);
+    this.report(new LeadershipLostEvent(token, reason, this.runtime.wall()), call);
+  }
+
+  protected override afterEvents(act: () => void): void {
+    this.events.afterPending(act);
+  }
+
+  protected override reportError(error: unknown): void {
+    this.events.emitFailure(error, 'leaderWork', this.label);
+  }
+
+  protected override reportLeader(): void {}
+
+  private report(event: DeputyEvent['event'], call: ListenerCall | undefined): void {
+    deputies.set(event, this);
+    attachCall(event, call);
+    this.emit({ deputy: this, event });
+  }
+}
+
+const mains = new WeakMap<Leadership, Leadership>();
+
+/** The election behind a result of `followLeadership`, or else the argument. */
+export function mainOf(leadership: Leadership): Leadership {
+  return mains.get(leadership) ?? leadership;
+}
+
+/** For a holder that keeps one object: each use goes to whatever `find` returns at that moment. */
+export function followLeadership(main: Leadership, find: () => Leadership): Leadership {
+  const follower = new Proxy(main, {
+    get: (_main, key) => {
+      const current = find();
+      const value: unknown = Reflect.get(current, key);
+      return typeof value === 'function' ? value.bind(current) : value;
+    },
+  });
+  mains.set(follower, main);
+  return follower;
+}
