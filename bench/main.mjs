@@ -23,6 +23,7 @@ import { benchKeys, benchTenants } from './jobs/tenants.mjs';
 import { benchLeader } from './leader/main.mjs';
 import { benchLimits } from './limits/main.mjs';
 import { benchMessages } from './messages/main.mjs';
+import { benchOwners } from './owners/main.mjs';
 import { hasSection, writeSection } from './page.mjs';
 import { benchReplicas } from './replicas/main.mjs';
 import { benchSharing } from './sharing/main.mjs';
@@ -40,6 +41,7 @@ const BENCHES = {
   timers: benchTimers,
   ticks: benchTicks,
   leader: benchLeader,
+  owners: benchOwners,
   repeat: benchRepeat,
   spread: benchSpread,
   crowd: benchCrowd,
@@ -88,7 +90,7 @@ const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   Without a name, it runs ${USUAL.join(', ')}.
   --beside <commit>  also measures this commit, or a built checkout; may be repeated
   --only <pattern>   only these rows of recovery, runs, lone, delay, idle, routes, bulk, ticks, repeat, timers, spread, crowd, tenants, keys, stored, cancel, requests, distant, limits, application, waits and calls;
-                     for leader: mesh, PostgreSQL or Redis; for disk: writes or starts; for replicas: redis, postgres or redlock
+                     for leader and owners: mesh, PostgreSQL or Redis; for disk: writes or starts; for replicas: redis, postgres or redlock
   --quick            fewer and shorter rounds
   --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, waits, sharing, distant and redlock
   --peers            installs further systems in a temporary folder, and measures them as well

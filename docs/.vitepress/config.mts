@@ -22,6 +22,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   'The cluster': [
     ['Members and events', 'guides/events'],
     ['Leader-only work', 'guides/leadership'],
+    ['One owner for each id', 'guides/owners'],
     ['Cron jobs', 'guides/jobs'],
     ['Store', 'guides/store'],
     ['Locks and rate limits', 'guides/locks'],

@@ -9,6 +9,8 @@ it.each([
   ['guides/transactions', 'transactions.spec.ts'],
   ['guides/transactions', 'orders/orders.e2e-spec.ts'],
   ['guides/leadership', 'poller-example.ts'],
+  ['guides/owners', '../../apps/examples/accounts/src/accounts.ts'],
+  ['guides/owners', '../../apps/examples/accounts/src/accounts.controller.ts'],
   ['guides/locks', 'wallets-example.ts'],
   ['guides/websockets', 'socket-io-example.ts'],
   ['guides/websockets', 'graphql-example.ts'],

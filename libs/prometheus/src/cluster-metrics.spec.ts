@@ -78,6 +78,7 @@ describe('ClusterMetricsModule', () => {
     const billing = app.get(ClusterLeadership).election('billing');
     while (!billing.isLeader()) await new Promise((resolve) => setImmediate(resolve));
     const text = await scrape();
+    expect(valueOf(text, 'cluster_open_elections{state="vacant"}')).toBe('0');
     expect(valueOf(text, 'cluster_store_size')).toBe('1');
     expect(valueOf(text, 'cluster_store_writes_total')).toBe('1');
     expect(valueOf(text, 'cluster_store_subscriptions')).toBe('1');
@@ -90,6 +91,12 @@ describe('ClusterMetricsModule', () => {
     expect(valueOf(text, 'cluster_discovery_errors_total{strategy="nowhere"}')).toBe('0');
     // Each observation is counted once, independent of the number of scrapes.
     expect(valueOf(await scrape(), 'cluster_store_replication_seconds_count')).toBe('1');
+    await app.get(ClusterLeadership).openElection('billing');
+    await app.get(ClusterLeadership).openElection('account:1');
+    const opened = await scrape();
+    expect(
+      ['own', 'other', 'vacant'].map((state) => valueOf(opened, `cluster_open_elections{state="${state}"}`)),
+    ).toEqual(['1', '0', '1']);
     for (let call = 0; call < 3; call++)
       await app.get(ClusterRateLimiter).tryTake('api', { limit: 1, intervalMs: 600_000 });
     const later = await scrape();

@@ -87,6 +87,17 @@ export function nodeMetrics(
     read: () =>
       leadership.elections().map(({ name, isLeader }) => [{ election: name }, Number(isLeader)] as const),
   });
+  meters.gauge({
+    name: 'cluster_open_elections',
+    help: 'Open elections that this node owns, that another node owns, and that have no owner.',
+    labelNames: ['state'],
+    read: () => {
+      const counts = { own: 0, other: 0, vacant: 0 };
+      for (const { leader, isLeader } of leadership.listOpenElections())
+        counts[isLeader ? 'own' : leader ? 'other' : 'vacant']++;
+      return Object.entries(counts).map(([state, count]) => [{ state }, count] as const);
+    },
+  });
   meters.counter({
     name: 'cluster_leader_elections_total',
     help: 'Elections of a leader that this node observed.',

@@ -235,6 +235,21 @@ describe('refusals', () => {
     expect(await cluster.finish(outcomeOf(leadership.openElection(ONE)))).toBe('done');
   });
 
+  it.each([
+    ['mesh', false, 'CLUSTER_OPTIONS_INVALID'],
+    ['mesh', true, 'done'],
+    ['engine', false, 'done'],
+  ] as const)(
+    'in production, on the backend %s with schedulesInMemory %s: %s',
+    async (backend, schedulesInMemory, outcome) => {
+      const env = jest.replaceProperty(process, 'env', { ...process.env, NODE_ENV: 'production' });
+      const cluster = await startWorld(backend, { options: { cluster: 'shop', schedulesInMemory } }).finally(
+        () => env.restore(),
+      );
+      expect(await cluster.finish(outcomeOf(cluster.node('a').leadership.openElection(ONE)))).toBe(outcome);
+    },
+  );
+
   it('of a pattern as a name, and of leaving an open election', async () => {
     const cluster = await startWorld('engine');
     const { leadership } = cluster.node('a');

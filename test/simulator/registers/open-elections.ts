@@ -9,6 +9,9 @@ import type { World } from '../world.js';
 import type { ElectionNode } from './election-node.js';
 
 const OPEN_MAX = 6;
+/** So many names stay open and in place through most faults, and are disturbed with this probability. */
+const OLD = 3;
+const DISTURBS_OLD = 0.03;
 /** So many of the last names may be opened again. */
 const REOPENED = 12;
 /** Mean time between two acts, in milliseconds. */
@@ -73,7 +76,10 @@ export class OpenElections {
   private act(): void {
     const { random, heirs } = this;
     const nodes = [...this.entered.keys()];
-    const [known, heir] = [pick([...heirs.keys()], random), pick(nodes, random).node.name];
+    const [known, heir] = [
+      pick([...heirs.keys()].slice(random() < DISTURBS_OLD ? 0 : OLD), random),
+      pick(nodes, random).node.name,
+    ];
     const isFull = heirs.size >= OPEN_MAX;
     if (isFull && random() < 0.8) {
       heirs.set(known, heir);
