@@ -268,7 +268,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a starting leader never steps down': {
     file: `${NEST}/elections/yielding-candidate.ts`,
-    from: 'election.stepDown();',
+    from: 'election.resign(why);',
     to: 'if (!PLANTED) $&',
     fault: 'a starting leader',
     seed: 67,

@@ -247,6 +247,23 @@ describe.each(BACKENDS)('on the backend %s', (backend) => {
   });
 });
 
+it('a deputy whose handler keeps failing leaves it to another one, and the last one rests (L23)', async () => {
+  const tried: string[] = [];
+  @Injectable()
+  class Broken extends Work {
+    @OnLeadershipAcquired()
+    poll(): void {
+      if (tried.at(-1) !== this.self.self.name) tried.push(this.self.self.name);
+      throw new Error('no route to the feed');
+    }
+  }
+  await start('engine', KINDS, Broken);
+  await letApiLead();
+  tried.length = 0;
+  await cluster.advance(300_000);
+  expect(tried.toSorted()).toEqual(['worker@w1', 'worker@w2']);
+});
+
 it('two kinds with one base name work after ten minutes, and a deploy does not start that wait again', async () => {
   await start('engine', ['shop@a1', 'shop@w1']);
   await cluster.advance(9 * 60_000);

@@ -13,10 +13,10 @@ describe('an open election in a mesh (L21)', () => {
 
   it('has a leader without the wait for a session, but never a follower', () => {
     open('a', 'follower');
-    cluster.pass(500);
+    cluster.pass(1_000);
     expect(cluster.leaders('room')).toEqual([]);
     open('b');
-    cluster.pass(500);
+    cluster.pass(1_000);
     expect(cluster.leaders('room')).toEqual(['b']);
   });
 
@@ -43,7 +43,8 @@ describe('an open election in a mesh (L21)', () => {
 
   it('is not led without its register, although the session goes on', () => {
     open('a');
-    cluster.pass(500);
+    cluster.pass(1_000);
+    expect(cluster.leaders('room')).toEqual(['a']);
     cluster.loseElection('room');
     expect(cluster.leaders('room')).toEqual([]);
   });

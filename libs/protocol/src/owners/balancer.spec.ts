@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Balancer, chooseOwner, type ElectionKind, type OwnedElection } from './balancer.js';
 
 const QUIET_MS = 30_000;

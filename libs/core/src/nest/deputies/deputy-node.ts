@@ -12,6 +12,7 @@ import { DeputyLeadership, type DeputyEvent } from '../leadership/deputy-leaders
 import { candidateOf } from '../leadership/leadership-lifecycle.js';
 import type { Leadership } from '../leadership/leadership.js';
 import type { Deputation } from '../leadership/owners.js';
+import { otherCandidates } from '../leadership/rank.js';
 import { WorkHold } from '../leadership/work-hold.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
@@ -54,7 +55,7 @@ export class DeputyNode implements Deputation {
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(LocalNode) private readonly node: LocalNode,
-    @Inject(WorkHold) hold: WorkHold,
+    @Inject(WorkHold) private readonly hold: WorkHold,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
@@ -97,6 +98,24 @@ export class DeputyNode implements Deputation {
     if (this.posts.size === 0) return undefined;
     for (const { deputy } of this.posts.values()) if (isInsideWork(deputy)) return deputy;
     return undefined;
+  }
+
+  /** The handler keeps failing on this node, so another deputy takes it if there is one (L23). */
+  giveUp(deputy: DeputyLeadership): void {
+    this.offers.noteFailedDeputy(deputy.label);
+    if (this.leavesToOthers(deputy.label)) deputy.resign(`${deputy.label} keeps failing here`);
+  }
+
+  private leavesToOthers(label: string): boolean {
+    const [{ offers, hold, self }, { running }] = [this, this.node];
+    if (running === undefined || self === undefined || offers.isUntried(self.incarnation, label))
+      return false;
+    return otherCandidates(running).some(
+      (other) =>
+        offers.isUntried(other.incarnation, label) &&
+        !running.data.bus.isStarting(other) &&
+        !hold.holdsWork(other.incarnation),
+    );
   }
 
   private openPost(label: string): Post | undefined {
@@ -143,7 +162,9 @@ export class DeputyNode implements Deputation {
       return this.reportLater(REPORT_MS.max);
     const mayBegin = self.candidate && node.isOpen && node.state === 'member';
     const wanted = mayBegin
-      ? this.listMissing().filter((label) => (posts.get(label)?.lease.state.type ?? 'idle') === 'idle')
+      ? this.listMissing().filter(
+          (label) => (posts.get(label)?.lease.state.type ?? 'idle') === 'idle' && !this.leavesToOthers(label),
+        )
       : [];
     const { incarnation } = self;
     const request: DeputyRequest = {

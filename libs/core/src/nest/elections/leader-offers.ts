@@ -23,6 +23,8 @@ const METHOD = 'method:';
 const ELECTION = 'election:';
 /** The node has run this method as a deputy. */
 const DEPUTY = 'deputy:';
+/** That method has kept failing there. */
+const FAILED = 'failed:';
 
 export interface Offerer {
   readonly node: NodeInfo;
@@ -154,6 +156,16 @@ export class LeaderOffers {
 
   noteDeputy(label: string): void {
     this.offer(DEPUTY + label);
+  }
+
+  noteFailedDeputy(label: string): void {
+    this.offer(FAILED + label);
+  }
+
+  /** Whether the node has the method, and has not failed in it as a deputy. */
+  isUntried(incarnation: string, label: string): boolean {
+    const keys = this.byNode.get(incarnation)?.keys;
+    return keys?.has(METHOD + label) === true && !keys.has(FAILED + label);
   }
 
   /** Whether the two methods belong to different kinds of processes, so that neither has replaced the other (L24). */

@@ -3,6 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { endOf } from '../application-call.js';
+import { DeputyNode } from '../deputies/deputy-node.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
@@ -47,6 +48,7 @@ export class Tasks {
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(OpenedEntries) opened: OpenedEntries,
     @Inject(FailingWork) private readonly failing: FailingWork,
+    @Inject(DeputyNode) private readonly deputies: DeputyNode,
   ) {
     explorer.addRoute((handler) => {
       const { type, pattern, label } = handler;
@@ -85,7 +87,7 @@ export class Tasks {
         tasks.get(election) ??
         new Task(method, this.runtime, (...failure) => {
           // A listener has no `around`, and fails only if the cluster does.
-          if (method.around) this.failing.noteFailure(election, task);
+          if (method.around) this.noteFailure(task, failure[1]);
           this.reportFailure(method.label, tasks, ...failure);
         });
       tasks.set(election, task);
@@ -164,6 +166,12 @@ export class Tasks {
         queues.forEach((queue) => queue.close());
       },
     });
+  }
+
+  private noteFailure(task: Task, event: TermEvent): void {
+    const deputy = findDeputyOf(event);
+    if (deputy === undefined) this.failing.noteFailure(electionOf(event), task);
+    else if (task.keepsFailing) this.deputies.giveUp(deputy);
   }
 
   private warnOfWait(label: string, task: Task, event: TermEvent): void {
