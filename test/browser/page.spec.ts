@@ -76,7 +76,7 @@ describe('the page', () => {
     expect(await opened.accessibility()).toEqual([]);
   });
 
-  it('lists the elections by name with their leaders, and makes a leader step down', async () => {
+  it('lists the elections by name with their leaders and their spread, and makes a leader step down or move', async () => {
     const opened = await stage.open(node(1), 'Locks');
     const { page } = opened;
     const asked: string[] = [];
@@ -86,14 +86,24 @@ describe('the page', () => {
     ];
     await page.route('**/cluster/elections**', (route) => {
       const request = route.request();
-      if (request.method() === 'DELETE') asked.push(request.url());
-      return route.fulfill({ json: { elections, cursor: null, total: 2 } });
+      if (request.method() !== 'GET') asked.push(request.url());
+      const spread = [
+        { node: 'n1@test', elections: 0 },
+        { node: 'n2@test', elections: 1 },
+        { node: null, elections: 1 },
+      ];
+      return route.fulfill({ json: { elections, spread, cursor: null, total: 2 } });
     });
     await opened.says('#election-list', /billing: n2@test/);
     await opened.says('#election-list', /reports: no leader/);
     await page.locator('#election-list button').first().click();
     await opened.says('#toasts', /the leader of billing was asked to step down/);
     expect(asked).toEqual([expect.stringMatching(/\/cluster\/elections\/billing$/)]);
+    await opened.says('#election-spread', /n1@test: 0, n2@test: 1, no leader: 1/);
+    await page.locator('#election-heir').selectOption('n1@test');
+    await page.getByRole('button', { name: 'Move billing' }).click();
+    await opened.says('#toasts', /billing was moved/);
+    expect(asked[1]).toMatch(/\/elections\/billing\/move\?to=n1%40test$/);
     expect(await opened.accessibility()).toEqual([]);
   });
 

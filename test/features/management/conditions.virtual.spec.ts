@@ -160,16 +160,35 @@ describe.each(ADAPTERS)('conditional writes on %s', (adapter) => {
     );
     const { name, token } = leader.app.get(ClusterLeadership).election('billing').leader ?? {};
     const { body } = await calls.call('GET', '/cluster/elections?prefix=bill');
-    expect(body).toEqual({ elections: [{ name: 'billing', leader: name, token }], cursor: null, total: 1 });
+    const spread = expect.arrayContaining([
+      { node: name, elections: 1 },
+      { node: expect.any(String), elections: 0 },
+    ]);
+    expect(body).toEqual({
+      elections: [{ name: 'billing', leader: name, token }],
+      spread,
+      cursor: null,
+      total: 1,
+    });
     const stepDown = await calls.call('DELETE', '/cluster/elections/billing');
     expect([stepDown.status, stepDown.body]).toEqual([202, { node: name, accepted: 'stepDown' }]);
     await until('another node leads', () => {
       const next = leader.app.get(ClusterLeadership).election('billing').leader;
       return next !== null && next.name !== name;
     });
+    const moved = await calls.call(
+      'POST',
+      `/cluster/elections/billing/move?to=${encodeURIComponent(name ?? '')}`,
+    );
+    expect([moved.status, moved.body]).toEqual([
+      200,
+      { name: 'billing', leader: name, token: expect.any(Number) },
+    ]);
+    expect((await calls.call('POST', '/cluster/elections/billing/move?to=nobody')).status).toBe(404);
+    expect((await calls.call('POST', '/cluster/elections/unknown/move')).status).toBe(404);
     expect((await calls.call('DELETE', '/cluster/elections/unknown')).status).toBe(404);
     const none = await others.call('GET', '/cluster/elections?prefix=x');
-    expect(none.body).toEqual({ elections: [], cursor: null, total: 0 });
+    expect(none.body).toMatchObject({ elections: [], cursor: null, total: 0 });
   });
 });
 

@@ -30,6 +30,7 @@ describe.each(ADAPTERS)('the management calls on %s', (adapter) => {
       '/cluster/crons/{name}/{action}',
       '/cluster/elections',
       '/cluster/elections/{name}',
+      '/cluster/elections/{name}/move',
       '/cluster/events',
       '/cluster/export',
       '/cluster/groups',

@@ -14,6 +14,8 @@ const ROOT = join(__dirname, '../../..');
 const ACCOUNTS = Array.from({ length: 300 }, (_, at) => String(at));
 /** It is longer than a step of the deploy, also on a busy machine. */
 const REBALANCE_MS = 20_000;
+/** A platform notices a ready replica with its next probe. */
+const PROBE_MS = 1_000;
 const CALLERS = 4;
 const CALL_PAUSE_MS = 20;
 
@@ -98,6 +100,8 @@ class Fleet {
       });
       const text = await response.text();
       return response.ok ? undefined : `${response.status} ${text}`;
+    } catch (error) {
+      return String(error);
     } finally {
       replica.calls--;
     }
@@ -157,6 +161,7 @@ it.each<Backend>(['PostgreSQL', 'Redis', 'mesh'])(
     const before = fleet.count('connected');
     for (let step = 0; step < 4; step++) {
       await fleet.startReplica();
+      await pause(PROBE_MS);
       await fleet.stopOldest('SIGTERM');
     }
     await fleet.awaitSpread();

@@ -1,6 +1,6 @@
 /** Elections by name, as this node knows them. */
 import { Inject } from '@nestjs/common';
-import { ClusterLeadership } from '@nest-cluster/core';
+import { Cluster, ClusterLeadership } from '@nest-cluster/core';
 import { ManagementController } from '../routing/management-controller.decorator.js';
 import { notFound } from '../http/problem.js';
 import { Route, type Answer, type Input } from '../routing/route.decorator.js';
@@ -13,7 +13,9 @@ import { AuditLog } from '../access/audit-log.js';
 export class ElectionsController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
-    @Inject(ClusterLeadership) private readonly leadership: Pick<ClusterLeadership, 'elections'>,
+    @Inject(ClusterLeadership)
+    private readonly leadership: Pick<ClusterLeadership, 'elections' | 'peekElection' | 'moveElection'>,
+    @Inject(Cluster) private readonly cluster: Cluster,
     @Inject(NodeCommands) private readonly commands: NodeCommands,
   ) {}
 
@@ -26,7 +28,28 @@ export class ElectionsController {
       const leader = leaders.get(name);
       return { name, leader: leader?.name ?? null, token: leader?.token ?? null };
     });
-    return { elections, cursor, total };
+    const members = this.cluster.nodes.filter(({ role, up }) => role === 'member' && up);
+    const counts = new Map<string | null, number>(members.map(({ name }) => [name, 0]));
+    for (const [name, leader] of leaders)
+      if (name.startsWith(prefix))
+        counts.set(leader?.name ?? null, (counts.get(leader?.name ?? null) ?? 0) + 1);
+    const spread = Array.from(counts, ([node, count]) => ({ node, elections: count }));
+    return { elections, spread, cursor, total };
+  }
+
+  @Route(calls.move)
+  async move({
+    request,
+    path: { name },
+    query,
+  }: Input<typeof calls.move>): Promise<Answer<typeof calls.move>> {
+    if (!this.leadership.peekElection(name)?.leader)
+      throw notFound(`there is no known leader of ${JSON.stringify(name)}`);
+    await this.audit.recordAction(request, { action: 'election.move', target: name }, () =>
+      this.leadership.moveElection(name, query.to),
+    );
+    const { leader } = this.leadership.peekElection(name) ?? {};
+    return { name, leader: leader?.name ?? null, token: leader?.token ?? null };
   }
 
   @Route(calls.stepDown)

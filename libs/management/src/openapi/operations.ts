@@ -171,6 +171,20 @@ export const electionOperations = {
     answer: { description: 'the leader has accepted the command', schema: answers.command },
     errors: [404, 409, 503],
   },
+  move: {
+    method: 'POST',
+    route: 'elections/:name/move',
+    summary: 'Hand an election to another node, after the calls that its leader has begun',
+    path: { name: bounded(KEY_CHARS_MAX, 'name of the election, percent-encoded') },
+    query: {
+      to: bounded(
+        NODE_NAME_CHARS_MAX,
+        'name of the next leader; by default the candidate that leads the fewest',
+      ),
+    },
+    answer: { description: 'the next term has begun', schema: answers.election },
+    errors: [404, 503],
+  },
 } satisfies Record<string, Operation>;
 
 export const lockOperations = {

@@ -241,12 +241,18 @@ export const group = object({
   total: whole('number of members'),
 });
 
+export const election = object({
+  name: text(),
+  leader: orNull(text('name of the leading node; null if there is none')),
+  token: orNull(whole('fencing token of the leader; null if there is none')),
+});
+
 export const elections = object({
-  elections: list(
+  elections: list(election),
+  spread: list(
     object({
-      name: text(),
-      leader: orNull(text('name of the leading node; null if there is none')),
-      token: orNull(whole('fencing token of the leader; null if there is none')),
+      node: orNull(text('name of a member; null stands for the elections without a leader')),
+      elections: whole('number of the elections with the prefix that it leads'),
     }),
   ),
   cursor: orNull(text('cursor of the next page; null on the last one')),

@@ -20,6 +20,7 @@ export interface LeaderSearch {
   readonly leadership: Pick<Leadership, 'leader'> & {
     readonly holdsWork?: boolean;
     readonly isClosed?: boolean;
+    readonly bequeathedToken?: number;
   };
   readonly wait: LeaderWait;
   /** This node leaves, and no leader will take the request (N6). */
@@ -74,7 +75,12 @@ export async function requestLeader(
       !bus().isLeaving(to)
     )
       throw noHandler;
-    if (to !== undefined && !unable.has(to.incarnation)) {
+    // An owner that has named its heir may be gone before this node hears of the next term, and then nobody knows whether the request ran.
+    const isGoing =
+      to !== undefined &&
+      bus().isLeaving(to) &&
+      (leadership.leader?.token ?? 0) <= (leadership.bequeathedToken || -1);
+    if (to !== undefined && !unable.has(to.incarnation) && !isGoing) {
       try {
         const ask = { to, topic, timeoutMs: left, signal, take, election: leadership };
         return await bus().request(ask, body, { by: 'leader' });

@@ -8,6 +8,7 @@ export type ManagementAction =
   | `node.${'join' | 'leave' | 'halt'}`
   | `${'leader' | 'election'}.stepDown`
   | `partition.${'resolve' | 'export'}`
+  | 'election.move'
   | 'lock.release'
   | 'recovery.set'
   | 'runs.delete'

@@ -24,6 +24,8 @@ export class NamedLeadership extends Leadership {
   /** This node goes first in an election that no node can have led before, and has not begun yet (L21). */
   isNew = false;
   isClosed = false;
+  /** The owner has named an heir for the term with this token. */
+  bequeathedToken = 0;
   /** A lease that is no term yet, because `confirm` has not answered. */
   private unconfirmed:
     | { readonly provider: LeadershipProvider; readonly token: number; readonly wait: AbortController }

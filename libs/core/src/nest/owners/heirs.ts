@@ -9,6 +9,7 @@ import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { Leadership } from '../leadership/leadership.js';
+import { NamedLeadership } from '../leadership/named-leadership.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { OwnerOffers } from './owner-offers.js';
 
@@ -65,7 +66,8 @@ export class Heirs {
   noteHeir(election: Leadership | undefined, heir: string, token: number): void {
     if (election === undefined) return;
     this.named.set(election, { heir, token, until: this.runtime.mono() + HEIR_MS });
-    if (election === this.leadership) this.reviewDeferral();
+    if (election instanceof NamedLeadership) election.bequeathedToken = token;
+    else this.reviewDeferral();
   }
 
   /** A node of 0.9.0 goes by its own order. */

@@ -120,6 +120,17 @@ export class OwnerOffers {
     return (this.workers = isWorker ? [running.plane.view().self, ...others] : others);
   }
 
+  /** Whether another node with a pattern is still in its bootstrap hooks. */
+  hasStartingCandidate(): boolean {
+    const { running } = this.node;
+    if (!running?.data.isMember) return false;
+    const { bus } = running.data;
+    const offerers = this.listSubjects('pattern').map((pattern) => this.listOfferers('pattern', pattern));
+    return otherCandidates(running).some(
+      (node) => bus.isStarting(node) && offerers.some((each) => each.has(node.incarnation)),
+    );
+  }
+
   /** The workers that should get elections with these patterns. A spared one does only if no other is left (L23). */
   listTakers(patterns: readonly string[]): readonly NodeInfo[] {
     const offers = (kind: OfferKind, { incarnation }: NodeInfo): boolean =>

@@ -25,6 +25,8 @@ import { OwnerOffers } from './owner-offers.js';
 
 const MOVE_TOPIC = 'nest-cluster:move';
 const REVIEW_MS = 1_000;
+/** A node that shuts down waits so long for a starting one, in milliseconds. */
+const STARTING_MS = 1_000;
 /** Longest wait for each step of a move that was asked for, in milliseconds. */
 const MOVE_MS = 30_000;
 /** The turns of 250 ms that a candidate waits. A busy node needs several to take a hundred elections. */
@@ -116,6 +118,13 @@ export class Placement implements Placing {
   }
 
   async bequeath(timeoutMs: number): Promise<void> {
+    if (!this.leadership.listOpenElections().some(({ isLeader }) => isLeader)) return;
+    // The replacement of this node may have just reported that it is ready.
+    await holdsWithin(
+      Math.min(STARTING_MS, timeoutMs / 2),
+      () => !this.offers.hasStartingCandidate(),
+      this.runtime,
+    );
     const kinds = [...this.listKinds().values()];
     const moves = this.balancer?.step({ type: 'leave', kinds }, this.runtime.mono()) ?? [];
     // An interrupted run has an heir of its own (C14).

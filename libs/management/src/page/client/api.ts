@@ -83,7 +83,9 @@ export class Api {
   changeJob = (kind: string, name: string, action: string) =>
     this.call('POST', `/${kind}/${segmentOf(name)}/${action}`);
   stepDown = () => this.call('DELETE', '/leader');
-  elections = () => this.call<ElectionsResponse>('GET', '/elections');
+  elections = (prefix: string) => this.call<ElectionsResponse>('GET', `/elections${queryOf({ prefix })}`);
+  moveElection = (name: string, to: string) =>
+    this.call('POST', `/elections/${segmentOf(name)}/move${queryOf({ to })}`);
   endElection = (name: string) => this.call('DELETE', `/elections/${segmentOf(name)}`);
   entry = (key: string) => this.call<EntryResponse>('GET', `${keyPath(key)}?typed=true`);
   keys = (query: Query) => this.call<KeyPage>('GET', `/keys${queryOf(query)}`);

@@ -81,3 +81,7 @@ export function describeRecurrence({
 export function foldersOf(key: string): string[] {
   return key.match(/[^:/]*[:/]/gy) ?? [];
 }
+
+export function describeCount(total: number, shown: number, thing: string): string {
+  return counted(total, thing) + (shown < total ? `, ${shown} shown` : '');
+}

@@ -1,10 +1,11 @@
 /** The first pages of the held locks, of the elections by name, and of the groups. */
 import type { LocksResponse } from '@nest-cluster/management/internal';
 import type { JSX } from 'preact';
-import { Button, Card, cellsOf, Columns, Scroll, SearchField } from './controls.js';
+import { Card, cellsOf, Columns, Scroll, SearchField } from './controls.js';
 import { describeWithheld } from './diagnosis.js';
 import { Confirm } from './dialog.js';
-import { counted, duration, named } from './format.js';
+import { Elections } from './election-list.js';
+import { counted, describeCount, duration, named } from './format.js';
 import { usePage } from './page-state.js';
 import { parameterOf } from './route.js';
 import { useQuery } from './use-query.js';
@@ -19,10 +20,6 @@ export function LocksView(): JSX.Element {
       </div>
     </>
   );
-}
-
-function describeCount(total: number, shown: number, thing: string): string {
-  return counted(total, thing) + (shown < total ? `, ${shown} shown` : '');
 }
 
 function Locks(): JSX.Element {
@@ -80,34 +77,6 @@ function LockRow({ lock }: { readonly lock: LocksResponse['locks'][number] }): J
         </Confirm>
       </td>
     </tr>
-  );
-}
-
-function Elections(): JSX.Element | null {
-  const page = usePage();
-  const { data, error } = useQuery('elections', page.api.elections);
-  const stepDown = (name: string): unknown =>
-    page.attempt(`the leader of ${name} was asked to step down`, () => page.api.endElection(name));
-  return !data?.total ? null : (
-    <Card id="elections" title="Elections by name">
-      <p id="election-count" class="small" role="status">
-        {error ?? describeCount(data.total, data.elections.length, 'election')}
-      </p>
-      <ul class="lines" id="election-list">
-        {data.elections.map(({ name, leader }) => (
-          <li key={name} class="row">
-            <span class="grow">
-              {name}: {leader ?? 'no leader'}
-            </span>
-            {leader !== null && (
-              <Button class="changes" act={() => stepDown(name)}>
-                Step down
-              </Button>
-            )}
-          </li>
-        ))}
-      </ul>
-    </Card>
   );
 }
 
