@@ -11,6 +11,7 @@ const BACKENDS = { mesh: undefined, PostgreSQL: 'postgres', Redis: 'redis' };
 const REBALANCE_MS = 10_000;
 /** A new cluster cannot prove that a name is new for about a lease. */
 const FIRST_LEASE_MS = 7_000;
+const OPENED_AT_ONCE = 20;
 const IDS = { timed: 30, spread: 300, all: 1_000 };
 
 const listNames = (from, to) => Array.from({ length: to - from }, (_, at) => `account:${from + at}`);
@@ -108,7 +109,8 @@ class Fleet {
   }
 
   async open(total) {
-    await this.nodes[0].ask('open', listNames(this.#ids, total));
+    for (let from = this.#ids; from < total; from += OPENED_AT_ONCE)
+      await this.nodes[0].ask('open', listNames(from, Math.min(from + OPENED_AT_ONCE, total)));
     this.#ids = total;
     await this.awaitEven();
   }

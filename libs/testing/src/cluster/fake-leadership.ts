@@ -69,15 +69,18 @@ export class FakeLeadership extends ClusterLeadership {
     this.#open.add(name);
   }
 
+  /** Forgets the name. */
   override async closeElection(name: string): Promise<void> {
     await super.closeElection(name);
     this.#open.delete(name);
   }
 
+  /** The names that were opened, each with the leader of this fake. */
   override listOpenElections(): ElectionStatus[] {
     return [...this.#open].sort().flatMap((name) => this.peekElection(name) ?? []);
   }
 
+  /** Undefined unless the name was opened. */
   override peekElection(name: string): ElectionStatus | undefined {
     return this.#open.has(name) ? { name, leader: this.leader, isLeader: this.#isLeading } : undefined;
   }

@@ -90,7 +90,7 @@ export abstract class Leadership {
   private incarnation: string | undefined;
   private waitingCalls = 0;
   private reign = new Reign();
-  /** The cluster itself calls `isLeader()`, and not the work in whose context that happens. */
+  /** @internal The cluster itself calls `isLeader()`, and not the work in whose context that happens. */
   protected isOwnQuestion = false;
   /** @internal Whether no other node can ever lead. */
   isAlone: () => boolean = () => false;
@@ -496,6 +496,7 @@ export abstract class Leadership {
     this.gate.review();
   }
 
+  /** @internal */
   protected get callsMs(): number {
     return CALLS_MS;
   }
@@ -522,6 +523,7 @@ export abstract class Leadership {
       );
   }
 
+  /** @internal */
   protected acquired(provider: LeadershipProvider, token: number): void {
     if (this.term?.token === token) return;
     if (this.term !== undefined) this.lost(this.term.token, 'expired');
@@ -567,6 +569,7 @@ export abstract class Leadership {
     this.reports.reportStart();
   }
 
+  /** @internal */
   protected lost(token: number, reason: LossReason): void {
     const { term, reports } = this;
     if (term === undefined || term.token !== token) return;

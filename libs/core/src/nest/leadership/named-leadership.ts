@@ -55,24 +55,29 @@ export class NamedLeadership extends Leadership {
     return new ClusterError('CLUSTER_NOT_LEADER', `this node does not lead ${this.election}; ${who}`);
   }
 
+  /** @internal */
   override resign(why: string): void {
     this.unconfirmed?.provider.stepDown();
     super.resign(why);
   }
 
+  /** @internal */
   override resumeCalls(): void {
     if (!this.isClosed) super.resumeCalls();
   }
 
+  /** @internal */
   override withdraw(why: string): Promise<void> {
     this.confirm = undefined;
     return super.withdraw(why);
   }
 
+  /** @internal */
   protected override get callsMs(): number {
     return this.openingId === undefined ? super.callsMs : OPEN_CALLS_MS;
   }
 
+  /** @internal */
   protected override acquired(provider: LeadershipProvider, token: number): void {
     const { confirm } = this;
     if (confirm === undefined || this.isEndingWork) return super.acquired(provider, token);
@@ -92,6 +97,7 @@ export class NamedLeadership extends Leadership {
     });
   }
 
+  /** @internal */
   protected override lost(token: number, reason: LossReason): void {
     const { unconfirmed } = this;
     if (unconfirmed?.token !== token) return super.lost(token, reason);
@@ -100,6 +106,7 @@ export class NamedLeadership extends Leadership {
     unconfirmed.provider.workEnded(token);
   }
 
+  /** @internal */
   override async stop(): Promise<void> {
     await super.stop();
     this.unconfirmed?.wait.abort();

@@ -55,7 +55,7 @@ export class OpenElections implements Openings {
   }
 
   isClosed(name: string): boolean {
-    return this.entries.peek(name)?.isClosed === true;
+    return this.entries.isClosed(name);
   }
 
   async open(name: string): Promise<void> {

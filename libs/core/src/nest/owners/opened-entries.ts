@@ -27,6 +27,9 @@ const LIMIT_FACTOR = 2;
 
 @Injectable()
 export class OpenedEntries {
+  /** The elections of whose close this node has heard before its copy of the store. */
+  private readonly closedEarly = new Set<string>();
+
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(OWN_STORE) private readonly store: ClusterStore,
@@ -59,10 +62,15 @@ export class OpenedEntries {
       : undefined;
   }
 
+  isClosed(name: string): boolean {
+    return this.closedEarly.has(name) || this.peek(name)?.isClosed === true;
+  }
+
   /** `isLive`: the entry has changed a moment ago. */
   review(name: string, isLive = false): void {
     if (!this.store.ready || !['member', 'draining', 'drained'].includes(this.node.state)) return;
     const { entered, electionsMax } = this.leadership;
+    this.closedEarly.delete(name);
     const [opening, known] = [this.peek(name), entered.get(name)];
     if (known?.openingId !== undefined && (!isOpen(opening) || opening.id !== known.openingId)) {
       if (opening === undefined) this.former.noteUnknownEnd();
@@ -81,6 +89,8 @@ export class OpenedEntries {
     const election = this.leadership.entered.get(name);
     if (election?.openingId !== id) return;
     if (this.leadership.declared.has(name)) return void (election.openingId = election.confirm = undefined);
+    const copied = this.peek(name);
+    if (isOpen(copied) && copied.id === id) this.closedEarly.add(name);
     election.isClosed = true;
     this.leadership.removeElection(name);
   }

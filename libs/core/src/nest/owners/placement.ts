@@ -32,6 +32,8 @@ const MOVE_MS = 30_000;
 /** The turns of 250 ms that a candidate waits. A busy node needs several to take a hundred elections. */
 const TURNS = { heir: -1, chosen: 0, taker: 2, other: 4, behindHeir: 5 };
 
+type Kind = ElectionKind & { readonly elections: OwnedElection[] };
+
 interface MoveRequest {
   readonly name: string;
   readonly to?: string | undefined;
@@ -44,6 +46,8 @@ type MoveAnswer = { readonly type: 'moved' } | { readonly type: 'noHeir' } | { r
 export class Placement implements Placing {
   /** The first owners of the elections that this node is opening. */
   private readonly chosen = new Map<string, string | undefined>();
+  /** The openings of one turn share one look at all elections. */
+  private burst: Map<string, Kind> | undefined;
   private balancer: Balancer | undefined;
   private timer: Cancel | undefined;
 
@@ -86,7 +90,14 @@ export class Placement implements Placing {
   chooseFirst(name: string, startedBy: number): string | undefined {
     const young = this.offers.listWorkers().filter(({ startedAt }) => startedAt > startedBy);
     const avoids = young.map(({ incarnation }) => incarnation);
-    const first = this.chosen.get(name) ?? this.chooseNext({ name, owner: undefined, avoids });
+    if (this.chosen.has(name)) return this.chosen.get(name);
+    if (this.burst === undefined) this.runtime.turnEnd(() => (this.burst = undefined));
+    const patterns = this.offers.listPatterns(name);
+    const kind = (this.burst ??= this.listKinds()).getOrInsertComputed(keyOf(patterns), () =>
+      this.createKind(patterns),
+    );
+    const first = chooseOwner({ name, owner: undefined, avoids }, kind);
+    kind.elections.push({ name, owner: first });
     this.chosen.set(name, first);
     return first;
   }
@@ -196,11 +207,11 @@ export class Placement implements Placing {
   }
 
   /** By the patterns that match the elections. */
-  private listKinds(): ReadonlyMap<string, ElectionKind> {
+  private listKinds(): Map<string, Kind> {
     const { entered } = this.leadership;
     const open = [...entered.values()].filter(({ openingId }) => openingId !== undefined);
     const opening = [...this.chosen].filter(([name]) => !entered.has(name));
-    const kinds = new Map<string, ReturnType<Placement['createKind']>>();
+    const kinds = new Map<string, Kind>();
     for (const election of [
       ...open.map((each) => this.describe(each)),
       ...opening.map(([name, owner]) => ({ name, owner })),
@@ -211,7 +222,7 @@ export class Placement implements Placing {
     return kinds;
   }
 
-  private createKind(patterns: readonly string[]): ElectionKind & { readonly elections: OwnedElection[] } {
+  private createKind(patterns: readonly string[]): Kind {
     return { takers: this.offers.listTakers(patterns).map(({ incarnation }) => incarnation), elections: [] };
   }
 
