@@ -44,7 +44,10 @@ async function playHistory(backend: Backend, seed: number): Promise<string[]> {
       () => deleteRecord(pick(NAMES)).catch(() => undefined),
       () => cluster.engine.deleteAll('leases'),
       () => cluster.engine.restart(random() < 0.5 ? 'empty' : 'kept'),
-      () => void (failOver = failOver ? void failOver() : cluster.engine.cutReplica()),
+      () => {
+        failOver?.();
+        failOver = failOver ? undefined : cluster.engine.cutReplica();
+      },
     ],
   };
   const acts: (() => unknown)[] = [

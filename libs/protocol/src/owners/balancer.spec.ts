@@ -21,9 +21,9 @@ function plan(self: string, kind: ElectionKind) {
 }
 
 describe('the balancer (L22)', () => {
-  it('brings any loads within a tenth plus one in one round, and moves no election twice, whether the nodes act at once or in turn', () => {
-    fc.assert(
-      fc.property(fc.array(fc.nat(120), { minLength: 1, maxLength: 7 }), fc.boolean(), (loads, isAtOnce) => {
+  it('brings any loads within a tenth plus one in one round, and moves no election twice, whether the nodes act at once or in turn', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.nat(120), { minLength: 1, maxLength: 7 }), fc.boolean(), async (loads, isAtOnce) => {
         const first = kindOf(loads);
         const moved = new Map<string, string>();
         const view = (): ElectionKind => ({
