@@ -176,15 +176,14 @@ describe.each(ADAPTERS)('conditional writes on %s', (adapter) => {
       const next = leader.app.get(ClusterLeadership).election('billing').leader;
       return next !== null && next.name !== name;
     });
-    const moved = await calls.call(
-      'POST',
-      `/cluster/elections/billing/move?to=${encodeURIComponent(name ?? '')}`,
-    );
+    const path = `/cluster/elections/billing/move?to=${encodeURIComponent(name ?? '')}`;
+    const moved = await answered(calls.call('POST', path));
     expect([moved.status, moved.body]).toEqual([
       200,
       { name: 'billing', leader: name, token: expect.any(Number) },
     ]);
-    expect((await calls.call('POST', '/cluster/elections/billing/move?to=nobody')).status).toBe(404);
+    const refused = await answered(calls.call('POST', '/cluster/elections/billing/move?to=nobody'));
+    expect(refused.status).toBe(404);
     expect((await calls.call('POST', '/cluster/elections/unknown/move')).status).toBe(404);
     expect((await calls.call('DELETE', '/cluster/elections/unknown')).status).toBe(404);
     const none = await others.call('GET', '/cluster/elections?prefix=x');

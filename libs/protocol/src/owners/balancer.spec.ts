@@ -23,24 +23,28 @@ function plan(self: string, kind: ElectionKind) {
 describe('the balancer (L22)', () => {
   it('brings any loads within a tenth plus one in one round, and moves no election twice, whether the nodes act at once or in turn', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.nat(120), { minLength: 1, maxLength: 7 }), fc.boolean(), async (loads, isAtOnce) => {
-        const first = kindOf(loads);
-        const moved = new Map<string, string>();
-        const view = (): ElectionKind => ({
-          ...first,
-          elections: first.elections.map(({ name, owner }) => ({ name, owner: moved.get(name) ?? owner })),
-        });
-        for (const node of first.takers)
-          for (const { election, heir } of plan(node, isAtOnce ? first : view())) {
-            expect(moved.has(election)).toBe(false);
-            moved.set(election, heir);
-          }
-        const { takers, elections } = view();
-        const counts = takers.map((node) => elections.filter(({ owner }) => owner === node).length);
-        expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(
-          elections.length / takers.length / 10 + 1,
-        );
-      }),
+      fc.asyncProperty(
+        fc.array(fc.nat(120), { minLength: 1, maxLength: 7 }),
+        fc.boolean(),
+        async (loads, isAtOnce) => {
+          const first = kindOf(loads);
+          const moved = new Map<string, string>();
+          const view = (): ElectionKind => ({
+            ...first,
+            elections: first.elections.map(({ name, owner }) => ({ name, owner: moved.get(name) ?? owner })),
+          });
+          for (const node of first.takers)
+            for (const { election, heir } of plan(node, isAtOnce ? first : view())) {
+              expect(moved.has(election)).toBe(false);
+              moved.set(election, heir);
+            }
+          const { takers, elections } = view();
+          const counts = takers.map((node) => elections.filter(({ owner }) => owner === node).length);
+          expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(
+            elections.length / takers.length / 10 + 1,
+          );
+        },
+      ),
       { seed: 1, numRuns: 100 },
     );
   });
