@@ -7,8 +7,8 @@ import { askAll, clusterEnv, engineEnv, Processes, until } from '../processes.mj
 
 const NODE = fileURLToPath(new URL('node.mjs', import.meta.url));
 const BACKENDS = { mesh: undefined, PostgreSQL: 'postgres', Redis: 'redis' };
-/** It is shorter than the default, to save time, and still longer than a step of a deploy. */
-const REBALANCE_MS = 10_000;
+/** A platform notices a ready node with its next probe. */
+const PROBE_MS = 1_000;
 /** A new cluster cannot prove that a name is new for about a lease. */
 const FIRST_LEASE_MS = 7_000;
 const OPENED_AT_ONCE = 20;
@@ -24,10 +24,7 @@ export async function benchOwners({ only, quick }, row) {
         engine && (await startEngine(engine).catch((error) => console.log(`not measured: ${error.message}`)));
       if (engine && !server) return;
       if (server) processes.servers.push(server.child);
-      const env = {
-        ...(server ? engineEnv(server.url) : clusterEnv(3)),
-        CLUSTER_REBALANCE_AFTER_MS: `${REBALANCE_MS}`,
-      };
+      const env = server ? engineEnv(server.url) : clusterEnv(3);
       const fleet = new Fleet(processes, env);
       await Promise.all([fleet.start(), fleet.start(), fleet.start()]);
       await pause(FIRST_LEASE_MS);
@@ -41,8 +38,9 @@ async function measure(fleet, calls) {
     firsts.push(await fleet.timeFirstOwner(name, at));
   await fleet.open(IDS.spread);
   const [routed, http] = await timeCalls(fleet.nodes, calls);
-  const startingFirst = await fleet.countMoves(async () => (await fleet.start(), fleet.stopOldest()));
-  const inPlace = await fleet.countMoves(async () => (await fleet.stopOldest(), fleet.start()));
+  const startAndProbe = () => fleet.start().then(() => pause(PROBE_MS));
+  const startingFirst = await fleet.countMoves(() => startAndProbe().then(() => fleet.stopOldest()));
+  const inPlace = await fleet.countMoves(() => fleet.stopOldest().then(startAndProbe));
   await fleet.start();
   const spread = await fleet.awaitEven();
   await fleet.stopOldest();

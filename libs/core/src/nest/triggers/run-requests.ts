@@ -90,7 +90,7 @@ export class RunRequests implements TimerCalls {
       const { instance, method, label } = timed;
       let topic = `nest-cluster:run:${label}`;
       while (bus.handlers.topics.includes(topic)) topic += '+';
-      const answers = new RunAnswers(timed, topic, () => this.findElection(timed), parts);
+      const answers = new RunAnswers(timed, topic, () => this.findElection(method, label), parts);
       const target: Target = { timed, topic, answers, startCalls: 0, waiting: 0, shared: new Map() };
       this.targets.set(instance, new Map(this.targets.get(instance)).set(declarationOf(method), target));
       const answer = (message: ClusterMessage): Promise<RunAnswer> =>
@@ -140,13 +140,13 @@ export class RunRequests implements TimerCalls {
     return this.targets.get(instance)?.get(declarationOf(method));
   }
 
-  private findElection({ method, label }: TimedMethod): Leadership {
+  private findElection(method: object, label: string): Leadership {
     return findLead(method, this.leadership, label.replace('.super.', '.')) ?? this.leadership;
   }
 
   /** Counts the call if it comes from a bootstrap hook. */
   private findCause(target: Target): Cause | undefined {
-    const election = this.findElection(target.timed);
+    const election = this.findElection(target.timed.method, target.timed.label);
     const origin = currentOrigin();
     if (origin?.kind === 'single') return undefined;
     // The leader of this election may never come to make a call that another election or a lock has let through.
@@ -163,7 +163,7 @@ export class RunRequests implements TimerCalls {
 
   private ask(target: Target, fires: boolean, hasPromise: boolean): Promise<void> {
     const { isOpen, shutdown, state } = this.node;
-    const election = this.findElection(target.timed);
+    const election = this.findElection(target.timed.method, target.timed.label);
     const cause = this.findCause(target);
     const source = cause?.type === 'source' ? cause.source : undefined;
     const isLed = election.leader !== null && !election.isLastLeader;
@@ -185,7 +185,7 @@ export class RunRequests implements TimerCalls {
   /** The name of the leader, if it has the method and this node may ask it. */
   private findLeader({ timed, topic }: Target): string | undefined {
     const { node, bus } = this;
-    const name = this.findElection(timed).leader?.name;
+    const name = this.findElection(timed.method, timed.label).leader?.name;
     const mayAsk = node.isOpen && node.running?.data.isMember === true;
     return mayAsk && name !== undefined && bus.handlersOf(topic).includes(name) ? name : undefined;
   }
