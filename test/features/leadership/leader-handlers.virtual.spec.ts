@@ -100,7 +100,7 @@ describe('L10: a warning', () => {
     expect(listWarnings(node)).toEqual([]);
   });
 
-  it('lasts while work that ignores its signal holds up the next term', async () => {
+  it('lasts while a handler that ignores its signal holds up its next call, and other such work holds up no term', async () => {
     let end = (): void => undefined;
     const work = new Promise<void>((resolve) => (end = resolve));
     @Injectable()
@@ -120,10 +120,8 @@ describe('L10: a warning', () => {
     node.leadership.election('reports').stepDown();
     node.leadership.stepDown();
     await cluster.advance(40_000);
-    expect(listWarnings(node)).toEqual([
-      expect.stringContaining('reports gets no new leader'),
-      expect.stringContaining('Feed.poll() has not begun'),
-    ]);
+    expect(listWarnings(node)).toEqual([expect.stringContaining('Feed.poll() has not begun')]);
+    expect(node.leadership.election('reports').isLeader()).toBe(true);
     end();
     await cluster.advance(10);
     expect(listWarnings(node)).toEqual([]);

@@ -38,11 +38,6 @@ export class LeaderWarnings {
       },
       LABEL,
     );
-    events.subscribe(
-      'electionLost',
-      ({ election }) => this.reviewLater(`election:${election}`, REVIEW_MS, () => this.reviewEnd(election)),
-      LABEL,
-    );
     node.register('leader warnings', { release: () => this.timers.forEach((cancel) => cancel()) });
   }
 
@@ -59,15 +54,6 @@ export class LeaderWarnings {
 
   private leads(incarnation: string): boolean {
     return this.node.state === 'member' && this.leadership.leader?.incarnation === incarnation;
-  }
-
-  private reviewEnd(name: string): void {
-    const election = this.leadership.findElection(name);
-    if (election === undefined) return;
-    const holds = (): boolean =>
-      election.isWorking && !election.isLeader() && (election.leader === null || election.isLastLeader);
-    const text = `the election ${name} gets no new leader, because work of its last term still runs on this node. Make that work end on its signal, or restart this node`;
-    if (holds()) this.warnings.raise('CLUSTER_JOB_BLOCKED', text, { about: text, holds });
   }
 
   private reviewStart({ name, incarnation }: LeaderView): void {
