@@ -133,7 +133,7 @@ it('begins a lone schedule although an earlier one has woken nobody', async () =
   transaction.commit();
   await cluster.finish(crons.schedule('mail', { name: 'long-second', delay: 0 }));
   await cluster.advance(50);
-  expect(runs).toHaveLength(2);
+  expect(runs.sort()).toEqual(['a', 'b']);
 });
 
 it('makes one request a second on an idle worker', async () => {

@@ -30,6 +30,9 @@ const BYTES_MAX = 16 * 1024 * 1024;
  */
 const REST_MS = { read: 20, row: 0.5, node: 40 };
 
+/** What a read expects: one new schedule, or any number. After this node has taken one from a wake-up, a single further one is for the others. */
+type Expectation = 'one' | 'some' | 'forOthers';
+
 interface Handler {
   readonly demand: () => Demand;
   readonly held: HeldRows;
@@ -41,6 +44,8 @@ interface Handler {
   /** The next read includes the claimed schedules. */
   checksRuns: boolean;
   timer: Cancel | undefined;
+  /** What the read of the timer expects. */
+  timerExpects: Expectation;
 }
 
 export class ScheduleWindow {
@@ -49,8 +54,8 @@ export class ScheduleWindow {
   /** Called with the waiting schedules that a read has brought. */
   noteRows: (handler: string, rows: readonly IndexedSchedule[], areReserved: boolean) => void = () =>
     undefined;
-  /** What the next read expects of each handler that has a cause to ask: one new schedule, or any number. */
-  private expected = new Map<string, 'one' | 'some'>();
+  /** What the next read expects of each handler that has a cause to ask. */
+  private expected = new Map<string, Expectation>();
   private readonly handlers = new Map<string, Handler>();
   /** The handlers that take part in the next read. */
   private readonly asking = new Set<Handler>();
@@ -146,7 +151,7 @@ export class ScheduleWindow {
   /** Resolves after a read, even if it fails. `isLone`: only one schedule is new, so there is no batch to count. */
   async readNow(name: string, isLone: boolean): Promise<void> {
     const handler = this.handlers.get(name);
-    if (handler) this.readQuietly(handler, isLone);
+    if (handler) this.readQuietly(handler, isLone ? 'one' : 'some');
     await this.next?.catch(() => undefined);
   }
 
@@ -162,7 +167,7 @@ export class ScheduleWindow {
       held.put('waiting', row);
       // An earlier schedule may have woken nobody. The read for it rests, so that the claim comes first.
       this.restsUntil = this.holdings.mono() + REST_MS.read;
-      this.readSoon(handler, 0);
+      this.readSoon(handler, 0, 'forOthers');
       return true;
     });
   }
@@ -205,20 +210,25 @@ export class ScheduleWindow {
   }
 
   /** `others`: the number of further nodes that read for the same cause. */
-  private readSoon(handler: Handler, others = handler.demand().share.count - 1): void {
+  private readSoon(
+    handler: Handler,
+    others = handler.demand().share.count - 1,
+    expects: Expectation = 'some',
+  ): void {
+    handler.timerExpects = expects;
     if (handler.timer) return;
     const { runtime } = this.requests.settings;
     const jitterMs = others > 0 ? runtime.random() * others * REST_MS.node : 0;
     handler.timer = runtime.background(this.restMs + jitterMs, () => {
       handler.timer = undefined;
-      this.readQuietly(handler);
+      this.readQuietly(handler, handler.timerExpects);
     });
   }
 
   /** Ignores a failure, because the regular read reports it. */
-  private readQuietly(handler: Handler, isLone = false): void {
+  private readQuietly(handler: Handler, expects: Expectation = 'some'): void {
     const name = handler.held.handler;
-    this.expected.set(name, isLone && !this.asking.has(handler) ? 'one' : 'some');
+    this.expected.set(name, this.asking.has(handler) ? 'some' : expects);
     this.asking.add(handler);
     if (this.next === undefined) this.queueRead().catch(() => undefined);
   }
@@ -269,9 +279,9 @@ export class ScheduleWindow {
   ): Promise<readonly Question[]> {
     const { requests, holdings } = this;
     if (!requests.index.reserve || !requests.index.countDue) return questions;
-    const select = (cause?: 'one' | 'some'): Question[] =>
+    const select = (cause?: Expectation): Question[] =>
       questions.filter(({ narrow, query }) => narrow && expected.get(query.handler) === cause);
-    const open = select('some');
+    const open = [...select('some'), ...select('forOthers')];
     const peeks = select().map((question): Question => ({
       query: { ...question.query, limit: 1, includesHeld: true },
       reserves: false,
@@ -287,7 +297,12 @@ export class ScheduleWindow {
     return [
       ...questions.filter((question) => !question.narrow && !plain.includes(question)),
       ...select('one').flatMap(({ narrow }) => narrow?.(1) ?? []),
-      ...open.flatMap(({ narrow }, at) => narrow?.(counts[at] ?? Infinity) ?? []),
+      ...open.flatMap(({ narrow, query }, at) => {
+        const count = counts[at] ?? Infinity;
+        const passesOn = count === 1 && expected.get(query.handler) === 'forOthers';
+        if (passesOn) this.passOn(query.handler);
+        return narrow?.(passesOn ? 0 : count) ?? [];
+      }),
     ];
   }
 
@@ -384,5 +399,6 @@ function createHandler(held: HeldRows, demand: () => Demand, passOn: () => void)
     running: new RunningLane(held),
     checksRuns: true,
     timer: undefined,
+    timerExpects: 'some',
   };
 }
