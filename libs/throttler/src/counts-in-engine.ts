@@ -26,7 +26,7 @@ type Group = [Request, ...Request[]];
 
 export class CountsInEngine {
   private answers = new LastAnswers();
-  private clears = 0;
+  private lastClear = 0;
   private waiting: Request[] = [];
   private isSending = false;
   private sent: { readonly groups: readonly Group[]; readonly counted: Promise<unknown> } | undefined;
@@ -76,8 +76,8 @@ export class CountsInEngine {
   }
 
   private get current(): LastAnswers {
-    if (this.clears !== this.engine.clears) this.answers = new LastAnswers();
-    this.clears = this.engine.clears;
+    if (this.lastClear !== this.engine.lastClear) this.answers = new LastAnswers();
+    this.lastClear = this.engine.lastClear;
     return this.answers;
   }
 

@@ -186,6 +186,27 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter(({ name 
       for (const replica of replicas) await until('the block has ended', () => replica.send('ada', 1, 100));
     });
 
+    it("has ended the blocks on all nodes when clear() with ack: 'all' resolves", async () => {
+      const [first, second] = await startReplicas([engineAt(), engineAt()]);
+      for (let round = 0; round < 5; round++) {
+        expect(await second.send('ada', 3, 2)).toBe(2);
+        await first.node.store.clear({ ack: 'all' });
+      }
+    });
+
+    it('ends the blocks on a node that was cut off during clear()', async () => {
+      const address = scope.own(await ServiceAddress.start(server.port));
+      const [cut, other] = await startReplicas([engineAt(urlAt(address.port)), engineAt()]);
+      expect(await cut.send('ada', 3, 2)).toBe(2);
+      address.leadTo(undefined);
+      await until('it counts as failed', () => other.node.cluster.size.current === 1);
+      await other.node.store.clear();
+      await other.node.store.set('after', true);
+      address.leadTo(server.port);
+      await until('it has caught up', () => cut.node.store.ready && cut.node.store.peek('after'));
+      expect(await cut.send('ada', 1, 2)).toBe(1);
+    });
+
     it('stays exact in the store if a permission is missing', async () => {
       const url = await RESTRICTIONS[name]!(server.port);
       await withdrawPermission(name, server.port);

@@ -86,7 +86,7 @@ export class EngineBackend implements Backend {
     this.opened = { connection, plane, store };
     if (connection.records)
       this.sessionRecords.open(engine.name, connection.records, store.watchRefusals('keep web sessions'));
-    if (connection.counts) this.requestCounts.open(engine.name, connection.counts);
+    if (connection.counts) this.requestCounts.open(connection.counts, store);
     this.table.hasEarlierWrites = () => {
       const head = connection.storeHeadAtLock?.();
       return head !== undefined && store.hasReached(head);

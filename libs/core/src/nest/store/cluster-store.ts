@@ -294,7 +294,7 @@ export class ClusterStore extends ReadableStore {
         this.writes.current.clear(this.access.running(), checked(options.ack ?? 'quorum')),
       );
       await this.sessionRecords.clear();
-      await this.requestCounts.clear();
+      await this.requestCounts.clear(options.ack === 'all');
     });
   }
 

@@ -1,4 +1,4 @@
-/** Reserved entries that say something by their presence alone. */
+/** Reserved entries that say something by their presence or their revision alone. */
 import type { ReservedStore } from '../../node/node-part.js';
 import { isConditionFailure } from '../conditional-store.js';
 
@@ -7,6 +7,18 @@ const MARK_BYTES = Buffer.from('[null,"mark",1]\n');
 
 export async function addMark(store: ReservedStore, key: string): Promise<void> {
   await store.writeReserved(key, MARK_BYTES, 'absent').catch(ignoreConflict);
+}
+
+/** Resolves when this node's copy has a revision of the mark from after the call. */
+export async function renewMark(
+  store: ReservedStore & { catchUp(): Promise<void> },
+  key: string,
+): Promise<void> {
+  const mark = await store.readReserved(key);
+  await store.writeReserved(key, MARK_BYTES, mark?.revision ?? 'absent').catch((error: unknown) => {
+    ignoreConflict(error);
+    return store.catchUp();
+  });
 }
 
 export async function removeMark(store: ReservedStore, key: string): Promise<void> {

@@ -444,7 +444,7 @@ export class MirrorStore implements StoreProvider {
     });
   }
 
-  private async awaitCopies(): Promise<void> {
+  async awaitCopies(): Promise<void> {
     const { era, revision, running } = this;
     // Without an era, a revision may stand for other writes on another node.
     const isKnown = era !== undefined && revision !== undefined && revision === running?.mirror.revision;

@@ -8,13 +8,15 @@ import { RequestTimeouts } from '../../../planes/request-timeouts.js';
 import type { CountStep, EngineCounts } from '../../../ports/engine-counts.js';
 import { inBackground, type Cancel, type Runtime } from '../../../ports/runtime.js';
 import { messageOf } from '../../../ports/unknown-value.js';
-import type { ClusterBus } from '../../bus/cluster-bus.js';
 import { LocalNode } from '../../node/local-node.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
-import { OWN_BUS, RESOLVED_OPTIONS, STORE_RUNTIME } from '../../tokens.js';
+import { RESOLVED_OPTIONS, STORE_RUNTIME } from '../../tokens.js';
+import { renewMark } from '../engine/marks.js';
+import type { MirrorStore } from '../engine/mirror-store.js';
 import { StoreBudget } from '../store-budget.js';
 
-const CLEARED_TOPIC = 'nest-cluster:counts-cleared';
+/** Each `clear()` renews this mark. A message could be lost, and a node would then keep refusing the clients whose blocks it knows. */
+const CLEAR_MARK = 'counts-cleared';
 /** Interval of sweeps and measurements while there are counts, in milliseconds. The shorter one applies while they lack room. */
 const REVIEW_MS = { calm: 60_000, tight: 2_000 };
 /** Parts of the room: known clients are still counted, and all nodes together may add so much between two measurements. */
@@ -22,11 +24,12 @@ const SHARES = { growth: 1.25, unmeasured: 1 / 32 };
 
 @Injectable()
 export class RequestCounts {
-  /** Grows with each `clear()` of any node. */
-  clears = 0;
-  private opened: { readonly engine: EngineCounts; readonly timeouts: RequestTimeouts } | undefined;
+  /** Changes with each `clear()` of any node. */
+  lastClear = 0;
+  private opened:
+    | { readonly engine: EngineCounts; readonly store: MirrorStore; readonly timeouts: RequestTimeouts }
+    | undefined;
   private isForbidden = false;
-  private isListening = false;
   /** The last measurement, and what all nodes may have added since. A flood reaches all of them alike. */
   private measuredBytes = 0;
   private addedBytes = 0;
@@ -36,7 +39,6 @@ export class RequestCounts {
 
   constructor(
     @Inject(StoreBudget) private readonly budget: StoreBudget,
-    @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(LocalNode) node: LocalNode,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(STORE_RUNTIME) private readonly runtime: Runtime,
@@ -53,12 +55,13 @@ export class RequestCounts {
     return this.opened !== undefined && !this.isForbidden && this.options.role !== 'observer';
   }
 
-  open(system: string, engine: EngineCounts): void {
-    const { store } = this.options;
-    this.opened = {
-      engine,
-      timeouts: new RequestTimeouts(store.writeTimeoutMs, system, inBackground(this.runtime)),
-    };
+  open(engine: EngineCounts, store: MirrorStore): void {
+    const { writeTimeoutMs } = this.options.store;
+    const timeouts = new RequestTimeouts(writeTimeoutMs, store.name, inBackground(this.runtime));
+    this.opened = { engine, store, timeouts };
+    store.reserved.subscribe((key, entry) => {
+      if (key === CLEAR_MARK && entry) this.lastClear = entry.revision;
+    });
     this.budget.limits.announceCounts(true);
   }
 
@@ -69,8 +72,6 @@ export class RequestCounts {
 
   /** Resolves with undefined if a permission is missing, and `isUsable` is false from then on. */
   add(steps: readonly CountStep[]): Promise<readonly string[] | undefined> {
-    if (!this.isListening) this.bus.handle(CLEARED_TOPIC, () => void this.clears++);
-    this.isListening = true;
     return this.ask((engine, signal) => engine.add(steps, signal));
   }
 
@@ -82,17 +83,19 @@ export class RequestCounts {
       void this.review();
   }
 
-  async clear(): Promise<void> {
-    if (!this.mayWrite) return;
+  /** `awaitsCopies`: it resolves only when all nodes have forgotten the blocks that they knew. */
+  async clear(awaitsCopies: boolean): Promise<void> {
+    const store = this.opened?.store;
+    if (store === undefined || !this.mayWrite) return;
     try {
       while (await this.ask((engine, signal) => engine.clear(signal)));
     } catch (cause) {
       const text = `the counts of the throttler may not have been deleted: ${messageOf(cause)}`;
       throw new ClusterError('CLUSTER_STORE_UNAVAILABLE', text, { cause });
     }
-    this.clears++;
     this.measuredBytes = this.addedBytes = 0;
-    if (this.bus.handlersOf(CLEARED_TOPIC).length > 0) this.bus.publish(CLEARED_TOPIC, null);
+    await renewMark(store, CLEAR_MARK);
+    if (awaitsCopies) await store.awaitCopies();
   }
 
   private async ask<Answer>(
