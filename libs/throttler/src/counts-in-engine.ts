@@ -12,6 +12,8 @@ const WAITING_MAX = 65_536;
 /** After a batch with so many clients, the next one gathers for so many milliseconds. A batch costs as much as ten of its steps. */
 const BUSY = { steps: 4, ms: 1 };
 const SILENT = `the engine has not answered within ${WAIT_MS} ms`;
+const FULL =
+  'the counts in the engine have no room for further clients; raise store.bytesMax (CLUSTER_STORE_BYTES_MAX), or give Redis more memory';
 
 interface Request {
   readonly id: string;
@@ -64,11 +66,6 @@ export class CountsInEngine {
     if (this.isSilent && this.sent) throw new ClusterError('CLUSTER_CALL_TIMEOUT', SILENT);
     if (this.waiting.length >= WAITING_MAX)
       throw new ClusterError('CLUSTER_BUSY', `${WAITING_MAX} requests wait for the engine already`);
-    if (!this.engine.hasRoom(last !== undefined))
-      throw new ClusterError(
-        'CLUSTER_STORE_FULL',
-        'the counts in the engine have no room for further clients; raise store.bytesMax (CLUSTER_STORE_BYTES_MAX), or give Redis more memory',
-      );
     return new Promise((resolve, reject) => {
       this.waiting.push({ id, limits, others, resolve, reject });
       if (!this.isSending) this.sendSoon();
@@ -119,10 +116,33 @@ export class CountsInEngine {
     return [...groups.values()];
   }
 
-  private async addGroups(groups: readonly Group[]): Promise<void> {
-    const now = Math.floor(this.runtime.wall());
+  /** Returns the groups whose counts have room. The others fail, and go on from what other nodes have counted for them in the engine. */
+  private async admitGroups(groups: readonly Group[], answers: LastAnswers): Promise<readonly Group[]> {
+    const texts = await this.engine.read(groups.map(([{ id }]) => id));
+    const now = this.runtime.wall();
+    const full = new ClusterError('CLUSTER_STORE_FULL', FULL);
+    return groups.filter((group, at) => {
+      const [[{ id, limits }], text] = [group, texts?.[at]];
+      if (text !== undefined) {
+        const { blockedUntil } = countOf(text);
+        answers.set(
+          id,
+          { text, isSpent: blockedUntil > now, until: Math.max(now + limits.ttl, blockedUntil) },
+          now,
+        );
+        if (this.engine.hasRoom(true)) return true;
+      }
+      for (const { reject } of group) reject(full);
+      return false;
+    });
+  }
+
+  private async addGroups(all: readonly Group[]): Promise<void> {
     // A clear meanwhile replaces them, so the answer does not outlast it.
     const answers = this.current;
+    const groups = this.engine.hasRoom(false) ? all : await this.admitGroups(all, answers);
+    if (groups.length === 0) return;
+    const now = Math.floor(this.runtime.wall());
     const steps = groups.map(({ 0: { id, others, limits }, length }) =>
       stepOf(id, length, others, limits, now),
     );

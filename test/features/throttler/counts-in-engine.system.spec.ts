@@ -258,6 +258,15 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter(({ name 
       expect(await add(0, HOUR_MS)).toMatch(/^1 1 /);
     });
 
+    it('keeps the counts and blocks of earlier clients on all nodes when a flood has taken the room', async () => {
+      const [first, second] = await startReplicas([engineAt(), engineAt()], { store: { bytesMax: 2 ** 20 } });
+      expect([await first.send('blocked', 11, 10), await first.send('ada', 7, 10)]).toEqual([10, 7]);
+      for (let round = 0; round < 80; round++)
+        await Promise.all(Array.from({ length: 100 }, (_, at) => second.send(`${round} ${at}`, 1, 10)));
+      await scope.logged(/no room for further clients/);
+      expect([await second.send('blocked', 10, 10), await second.send('ada', 10, 10)]).toEqual([0, 3]);
+    });
+
     it('takes no further clients beyond the budget of the store', async () => {
       const bytesMax = 2 ** 20;
       const [first] = await startReplicas([engineAt(), engineAt()], { store: { bytesMax } });

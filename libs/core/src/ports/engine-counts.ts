@@ -60,6 +60,8 @@ export function numbersOfStep(step: CountStep): string {
 export interface EngineCounts {
   /** Resolves with the count after each step. The keys differ. A count lasts at least until its `windowEnd` and its `blockEnd`. */
   add(steps: readonly CountStep[], signal: AbortSignal): Promise<readonly string[]>;
+  /** Resolves with the count of each key, or undefined if it has none. It adds nothing, so it needs no room. */
+  read(keys: readonly string[], signal: AbortSignal): Promise<readonly (string | undefined)[]>;
   /** Estimates the bytes of all counts, with what the engine needs to keep them. Its cost must not grow with their number. */
   measure(signal: AbortSignal): Promise<number>;
   /** Deletes some counts that have ended, and resolves with true if more may be left. */

@@ -40,6 +40,11 @@ export class PostgresCounts implements EngineCounts {
     return steps.flatMap(({ key }) => counts.get(key) ?? []);
   }
 
+  async read(keys: readonly string[]): Promise<readonly (string | undefined)[]> {
+    const rows = await this.rows.readAll(keys);
+    return keys.map((key) => rows.get(key)).map((row) => row && Buffer.from(row.bytes).toString());
+  }
+
   measure(signal: AbortSignal): Promise<number> {
     return this.rows.measure(signal);
   }

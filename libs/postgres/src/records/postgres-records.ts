@@ -82,7 +82,7 @@ export class PostgresRecords implements EngineRecords {
     return Number(count) === ROWS_MAX;
   }
 
-  private async readAll(keys: readonly string[]): Promise<ReadonlyMap<unknown, EngineRecord>> {
+  async readAll(keys: readonly string[]): Promise<ReadonlyMap<unknown, EngineRecord>> {
     const rows = await this.readRows(this.sql.read, keys.join(' '));
     return new Map(
       rows.map(([, key, version, ttlMs, bytes]) => [

@@ -56,6 +56,12 @@ end
 redis.call('HSET', KEYS[1], unpack(fields))
 return counts`;
 
+/** `ARGV` has the keys. A missing count is an empty text. */
+const READ = `
+local counts = {}
+for index, key in ipairs(ARGV) do counts[index] = string.match(redis.call('HGET', KEYS[1], key) or '', ' (.+)') or '' end
+return counts`;
+
 /** Keys are hashes, so the first fields are a sample. */
 const MEASURE = `
 local found, bytes = redis.call('HSCAN', KEYS[1], '0', 'COUNT', 200)[2], 0
@@ -98,6 +104,10 @@ export class RedisCounts implements EngineCounts {
         signal,
       ),
     );
+  }
+
+  async read(keys: readonly string[], signal: AbortSignal): Promise<readonly (string | undefined)[]> {
+    return textsIn(await this.connection.run(READ, this.keys, keys, signal)).map((text) => text || undefined);
   }
 
   async measure(signal: AbortSignal): Promise<number> {

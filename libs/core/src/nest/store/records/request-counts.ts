@@ -75,6 +75,11 @@ export class RequestCounts {
     return this.ask((engine, signal) => engine.add(steps, signal));
   }
 
+  /** Resolves with undefined like `add`. */
+  read(keys: readonly string[]): Promise<readonly (string | undefined)[] | undefined> {
+    return this.ask((engine, signal) => engine.read(keys, signal));
+  }
+
   /** The counts take so many more bytes since the last call. */
   noteGrowth(bytes: number): void {
     this.addedBytes += bytes * this.budget.limits.nodeCount;
