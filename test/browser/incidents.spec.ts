@@ -17,6 +17,7 @@ import { answer, PageHarness } from '../support/page-harness.js';
 import { until } from '../support/until.js';
 
 const stage = PageHarness.prepare();
+const begunAt = Date.now();
 let cluster: OperatedCluster;
 
 jest.setTimeout(300_000);
@@ -51,6 +52,24 @@ async function askToLeave(opened: OpenPage, name: Name): Promise<void> {
   await button(opened, name).click();
   await button(opened, 'Leave').click();
   await opened.says('dialog', `Let ${name} leave?`);
+}
+
+/** A node also refuses if another is slow to answer. The operator then cancels, and asks again. */
+async function leaveHarmlessly(opened: OpenPage, name: Name): Promise<void> {
+  await until(`${name} leaves without a warning`, async () => {
+    await askToLeave(opened, name);
+    const isWarned = (await opened.page.locator('dialog').innerText()).includes('undo');
+    if (!isWarned) {
+      const [response] = await Promise.all([
+        opened.page.waitForResponse(`**/nodes/${name}?mode=leave&ifHarmless=true`),
+        answer(opened, 'Leave').click(),
+      ]);
+      if (response.ok()) return true;
+    }
+    await answer(opened, 'Cancel').click();
+    return false;
+  });
+  await opened.says('#toasts', `${name} was asked to leave`);
 }
 
 async function joinAgain(name: Name): Promise<void> {
@@ -92,6 +111,10 @@ function tellsOfJobs(): void {
     await leader.ask('crons', 'run', 'invoices');
     await opened.says('#findings', 'The job invoices failed');
     await set('invoices-wait', true);
+    for (const name of NAMES)
+      await until(`${name} holds the job back`, () =>
+        cluster.node(name).ask('store', 'peek', 'invoices-wait'),
+      );
     await leader.ask('crons', 'run', 'invoices');
     await opened.page.locator('#findings li', { hasText: 'invoices' }).getByRole('link').click();
     await opened.says('#job-states [aria-pressed=true]', 'failed');
@@ -217,15 +240,10 @@ async function stopServer(): Promise<() => unknown> {
 function tellsOfLastNode(): void {
   it('is warned by the node before the last one leaves, and the undo works', async () => {
     const opened = await visit('n1', 'nodes');
-    for (const name of ['n3', 'n2'] as const) {
-      // With a lock, the node takes its time.
-      if (name === 'n2')
-        await until('it has a lock', () => cluster.node(name).ask('acquire', 'report', { waitMs: 5_000 }));
-      await askToLeave(opened, name);
-      expect(await opened.page.locator('dialog').innerText()).not.toContain('undo');
-      await answer(opened, 'Leave').click();
-      await opened.says('#toasts', `${name} was asked to leave`);
-    }
+    await leaveHarmlessly(opened, 'n3');
+    // With a lock, the node takes its time.
+    await until('it has a lock', () => cluster.node('n2').ask('acquire', 'report', { waitMs: 5_000 }));
+    await leaveHarmlessly(opened, 'n2');
     expect((await cluster.call('n1', 'DELETE', '/nodes/n1?ifHarmless=true')).status).toBe(412);
     await opened.says('#node-count', '1 leaving');
     await cluster.node('n2').ask('release');
@@ -304,9 +322,8 @@ inSetup(MESH, () => {
     const json = await read('n1', '');
     await behind.page.route('**/cluster', (route) => route.fulfill({ json }));
     await askToLeave(behind, 'n2');
-    await askToLeave(opened, 'n3');
     await until('it has a lock', () => cluster.node('n3').ask('acquire', 'report', { ttlMs: '10m' }));
-    await answer(opened, 'Leave').click();
+    await leaveHarmlessly(opened, 'n3');
     await opened.says('#node-rows tr:has-text("n3")', '→ leaving');
     await answer(behind, /^Leave$/).click();
     await behind.says('dialog', /Nothing was done yet/);
@@ -319,7 +336,9 @@ inSetup(MESH, () => {
     await opened.says('#node-count', '1 up, 2 left');
 
     for (const name of ['n2', 'n3'] as const) await joinAgain(name);
-    await until('decisions work again', () => set('undone', true, { if: 'absent' }), 60_000);
+    // An attempt that has timed out may still have written its key.
+    let attempt = 0;
+    await until('decisions work again', () => set(`undone-${attempt++}`, true, { if: 'absent' }));
   });
 
   it('sees the locks wait after a lost majority, and until when', async () => {
@@ -336,10 +355,11 @@ inSetup(MESH, () => {
     );
     await opened.says('#findings', 'No lock is granted until');
     await opened.show('Locks');
-    await opened.says('#locks', /No lock is granted until [\d:]+, in 9 min/);
+    await opened.says('#locks', /No lock is granted until [\d:]+, in \d+ min/);
     await opened.screenshot('locks-withheld');
     const { withheld } = await read<LocksResponse>(seer, '/locks');
     expect(withheld).toEqual([{ key: null, until: expect.any(Number) }]);
+    expect(withheld?.[0]?.until).toBeGreaterThan(begunAt + 600_000);
     expect([await cluster.node(seer).ask('acquire', 'other'), await opened.accessibility()]).toEqual([
       false,
       [],
@@ -382,6 +402,7 @@ inSetup(REDIS, () => {
     await cluster.server?.loseData?.();
     await cluster.server?.start();
     await opened.says('#locks', 'No lock is granted until');
+    await until('the wait has ended', async () => !(await read<LocksResponse>('n1', '/locks')).withheld);
     await opened.says('#lock-count', 'No lock is held.');
     expect(await cluster.node('n1').ask('acquire', 'other')).toBe(true);
   });

@@ -78,7 +78,8 @@ export class OperatedCluster {
       CLUSTER_SIZE: '3',
       CLUSTER_GOSSIP_PORT: String(await freePort()),
       CLUSTER_MANAGEMENT_READ_ONLY_TOKEN: READER_TOKEN,
-      ...(this.server && { CLUSTER_ENGINE: this.server.url }),
+      // With this timeout, a node that holds a lock is leaving until the story releases it, however slow the machine is.
+      ...(this.server && { CLUSTER_ENGINE: this.server.url, CLUSTER_SHUTDOWN_TIMEOUT_MS: '600000' }),
     };
     for (const name of NAMES) {
       this.ports.set(name, await freePort());
