@@ -24,7 +24,7 @@ interface Staff {
   readonly term: LeaderTerm;
   readonly deputies: Deputies;
   /** The last request of each node, by incarnation. */
-  readonly serials: Map<string, number>;
+  readonly requests: Map<string, Pick<DeputyRequest, 'serial' | 'hasJobRun'>>;
   endedAt?: number;
   /** Set while a deputy has a lease. */
   release?: Cancel | undefined;
@@ -50,12 +50,23 @@ export class Appointments {
       if (staff?.release && !staff.term.isOver && staff.deputies.hasConflict(this.describeSelf()))
         leadership.resign('it has got a method that must not run beside those of its deputies');
     });
+    leadership.jobs.add(this);
     node.register('appointments', { closed: () => this.staff?.release?.() });
   }
 
   /** The base name of this node. */
   get kind(): string {
     return kindOfNode(this.node.started().plane.view().self.name, this.options.declaredBase);
+  }
+
+  /** A deputy runs a job, which the end of this node's term would break off like one of its own (C14). */
+  get hasRun(): boolean {
+    const { staff } = this;
+    if (staff?.release === undefined) return false;
+    return staff.deputies
+      .list()
+      .values()
+      .some(({ incarnation }) => staff.requests.get(incarnation)?.hasJobRun);
   }
 
   /** The node to which this one, as the leader, has left the method. */
@@ -66,7 +77,7 @@ export class Appointments {
   /** Null unless this node has the lease of that term. */
   private answer(request: DeputyRequest, name: string): DeputyAnswer | null {
     const { leadership, offers, ages, node } = this;
-    const { incarnation, kind, token, serial } = request;
+    const { incarnation, kind, token, serial, hasJobRun } = request;
     const [term, until, now] = [
       leadership.findTerm(token),
       leadership.leadsUntil(token),
@@ -76,10 +87,10 @@ export class Appointments {
     const staff: Staff =
       this.staff?.term === term
         ? this.staff
-        : (this.staff = { term, deputies: new Deputies(), serials: new Map() });
-    for (const known of staff.serials.keys()) if (!offers.findOfferer(known)) staff.serials.delete(known);
-    if (serial <= (staff.serials.get(incarnation) ?? 0)) return null;
-    staff.serials.set(incarnation, serial);
+        : (this.staff = { term, deputies: new Deputies(), requests: new Map() });
+    for (const known of staff.requests.keys()) if (!offers.findOfferer(known)) staff.requests.delete(known);
+    if (serial <= (staff.requests.get(incarnation)?.serial ?? 0)) return null;
+    staff.requests.set(incarnation, { serial, hasJobRun });
     if (term.isOver) staff.endedAt ??= now;
     const times = ages.merge(request.times);
     const { granted, leaseMs, needsTerm } = staff.deputies.step(

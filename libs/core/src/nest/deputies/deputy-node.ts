@@ -7,7 +7,7 @@ import type { ClusterBus } from '../bus/cluster-bus.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { isInsideWork } from '../leadership/current-work.js';
+import { isInsideWork, listCurrentOwners } from '../leadership/current-work.js';
 import { DeputyLeadership, type DeputyEvent } from '../leadership/deputy-leadership.js';
 import { candidateOf } from '../leadership/leadership-lifecycle.js';
 import type { Leadership } from '../leadership/leadership.js';
@@ -90,14 +90,20 @@ export class DeputyNode implements Deputation {
         incarnation: appointed.incarnation,
         token: this.leadership.lastToken,
       };
-    const isInCharge = appointed !== undefined || (post.deputy.leader !== null && !this.leadership.hasLease);
-    return isInCharge || isInsideWork(post.deputy) ? post.deputy : undefined;
+    if (appointed) return post.deputy;
+    const isInCharge = post.deputy.leader !== null || isInsideWork(post.deputy);
+    return isInCharge && !this.leadership.hasLease ? post.deputy : undefined;
   }
 
   findCurrent(): Leadership | undefined {
     if (this.posts.size === 0) return undefined;
-    for (const { deputy } of this.posts.values()) if (isInsideWork(deputy)) return deputy;
-    return undefined;
+    const owner = listCurrentOwners().find(
+      (each) =>
+        each === this.leadership ||
+        (each instanceof DeputyLeadership && this.posts.get(each.label)?.deputy === each),
+    );
+    // A timer that a handler has left behind belongs to whichever term this node has now.
+    return owner instanceof DeputyLeadership && (isInsideWork(owner) || owner.hasLease) ? owner : undefined;
   }
 
   /** The handler keeps failing on this node, so another deputy takes it if there is one (L23). */
@@ -172,6 +178,7 @@ export class DeputyNode implements Deputation {
       kind: this.appointments.kind,
       token: leader.token,
       serial: ++this.serial,
+      hasJobRun: posts.values().some(({ deputy }) => deputy.isRunningJob),
       times: this.ages.merge([]),
       wanted,
       held: held.filter((label) => posts.get(label)?.lease.state.type === 'held'),

@@ -16,6 +16,8 @@ export interface DeputyRequest extends DeputyReport {
   readonly token: number;
   /** Grows with each request of an incarnation. */
   readonly serial: number;
+  /** A step down of the leader would restart the run of a job on this node (C14). */
+  readonly hasJobRun: boolean;
   readonly times: MethodTimes;
 }
 

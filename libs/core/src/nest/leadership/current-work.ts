@@ -52,7 +52,7 @@ interface Tick {
 }
 
 interface Context {
-  /** By their owner, such as an election. */
+  /** By their owner, such as an election. The innermost one is the last. */
   readonly works: ReadonlyMap<object, LeaderWork>;
   readonly fences: readonly Fence[];
   readonly tick: Tick | undefined;
@@ -67,7 +67,9 @@ const storage = new AsyncLocalStorage<Context>();
 /** `act`, and all that it starts, belongs to the work. */
 export function runWork<Result>(owner: object, work: LeaderWork, act: () => Result, fence?: Fence): Result {
   const outer = storage.getStore();
-  return storage.run(extend(outer, fence, new Map(outer?.works).set(owner, work), outer?.tick), act);
+  const works = new Map(outer?.works);
+  works.delete(owner);
+  return storage.run(extend(outer, fence, works.set(owner, work), outer?.tick), act);
 }
 
 /** Fences `act`, and all that it starts. */
@@ -158,6 +160,12 @@ export function currentWork(owner: object): LeaderWork | undefined {
 
 export function listCurrentWorks(): Iterable<LeaderWork> {
   return (storage.getStore()?.works ?? NO_WORKS).values();
+}
+
+/** The owners of the current work, from the innermost one. Last come those of handlers, also if these have ended. */
+export function listCurrentOwners(): (object | undefined)[] {
+  const { works = NO_WORKS, fences = NO_FENCES } = storage.getStore() ?? {};
+  return [...fences.map(({ owner }) => owner), ...works.keys()].reverse();
 }
 
 /** Also true in a running handler of a term, which is fenced but is no piece of work. */

@@ -28,6 +28,20 @@ export class DeputyLeadership extends Leadership {
     super(runtime);
   }
 
+  /** This node runs the job of the method now. */
+  get isRunningJob(): boolean {
+    return this.findTerm(this.lastToken)?.hasRun === true;
+  }
+
+  /** One handler ends the work of both methods, so this one steps down too, and keeps its lease for as long as the other one does. */
+  endWith(other: DeputyLeadership): void {
+    const [term, handler] = [this.findTerm(this.lastToken), { label: other.label, hasSignal: true }];
+    term?.beginHandler(handler);
+    void other.unsettled.settled().then(() => term?.endHandler(handler));
+    // All handlers must see the other loss first, or each lease could wait for the other.
+    queueMicrotask(() => this.resign(`its work ends with that of ${other.label}`));
+  }
+
   protected override reportAcquired(token: number, signal: AbortSignal, call: ListenerCall): void {
     this.logger.log(`this node runs ${this.label} for the leader, which lacks it (token ${token})`);
     this.report(new LeadershipAcquiredEvent(token, signal, this.runtime.wall()), call);

@@ -87,6 +87,11 @@ export class LeaderTerm {
     return this.running.size > 0;
   }
 
+  /** The run of a job is under way, which is the only work that is not guarded. */
+  get hasRun(): boolean {
+    return !this.over && this.running.size > this.guarded.size;
+  }
+
   /** Work runs that no event has caused, so a bootstrap hook may wait for it. */
   get hasOwnWork(): boolean {
     return this.running.size > this.ofEvents.size;

@@ -62,7 +62,8 @@ export abstract class Leadership {
   openSince = 0;
   protected readonly logger = new TextLogger('ClusterLeadership');
   private readonly renewals: RenewalWatch;
-  private readonly unsettled = new UnsettledTerms();
+  /** @internal */
+  protected readonly unsettled = new UnsettledTerms();
   private provider: LeadershipProvider | undefined;
   private term: LeaderTerm | undefined;
   private reports: TermReports | undefined;

@@ -11,7 +11,7 @@ import type { Receiver } from '../events/delivery.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { endFence, runFenced } from '../leadership/current-work.js';
-import { findDeputyOf } from '../leadership/deputy-leadership.js';
+import { findDeputyOf, type DeputyLeadership } from '../leadership/deputy-leadership.js';
 import { Task, type TaskMethod, type TermEvent } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
 import { FailingWork } from '../owners/failing-work.js';
@@ -153,10 +153,15 @@ export class Tasks {
       queues.set(electionOf(event), queue);
       queue.deliver(event);
     };
-    // A class that has begun permanent work as a deputy also ends it.
+    // Each method has its own term on a deputy, but the handler expects one loss for all of them.
+    const begun = new Set<DeputyLeadership>();
     const deputyEvents = this.own.deputyEvents.subscribe(({ deputy, event }) => {
-      const starts = [...this.starters].filter((each) => classOf(each) === classOf(label));
-      if (deputy.label === starts[0]) deliver(event);
+      if (type !== 'leadershipLost' || !this.listStarters(label).includes(deputy.label)) return;
+      if (event.type === 'leadershipAcquired') return void begun.add(deputy);
+      if (!begun.delete(deputy)) return;
+      if (event.reason === 'steppedDown') for (const other of begun) other.endWith(deputy);
+      begun.clear();
+      deliver(event);
     });
     return this.events.attach(type, {
       deliver,
@@ -166,6 +171,12 @@ export class Tasks {
         queues.forEach((queue) => queue.close());
       },
     });
+  }
+
+  /** The handlers whose work this handler of a loss may end: those of its class, or all if its class has none. */
+  private listStarters(label: string): string[] {
+    const own = [...this.starters].filter((each) => classOf(each) === classOf(label));
+    return own.length > 0 ? own : [...this.starters];
   }
 
   private noteFailure(task: Task, event: TermEvent): void {

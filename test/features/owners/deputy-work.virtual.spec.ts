@@ -1,0 +1,236 @@
+/** Work that is written for a leader behaves the same on a deputy (L23, L24). */
+import { AsyncResource } from 'node:async_hooks';
+import { Inject, Injectable, type Provider } from '@nestjs/common';
+import {
+  Cluster,
+  ClusterCron,
+  ClusterLeadership,
+  ClusterTick,
+  LeaderOnly,
+  OnLeadershipAcquired,
+  OnLeadershipLost,
+} from '@nest-cluster/core';
+import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+
+const APIS = ['api@a1', 'api@a2', 'api@a3'];
+const WORKERS = ['worker@w1', 'worker@w2'];
+
+let cluster: ClusterTestingModule;
+let seen: string[] = [];
+let isBroken = false;
+/** The nodes whose consumer is on. */
+const consuming = new Set<string>();
+afterEach(() => cluster.close());
+
+@Injectable()
+class Work {
+  constructor(
+    protected readonly self: Cluster,
+    protected readonly leadership: ClusterLeadership,
+    @Inject(RUNTIME) protected readonly runtime: Runtime,
+  ) {}
+
+  protected get name(): string {
+    return this.self.self.name;
+  }
+
+  /** Like `setTimeout()`, it keeps the context of its caller. */
+  protected later(ms: number, act: () => unknown): void {
+    this.runtime.background(ms, AsyncResource.bind(act));
+  }
+}
+
+@Injectable()
+class Sessions extends Work {
+  @OnLeadershipAcquired()
+  async sweep(): Promise<void> {
+    while (!isBroken && this.leadership.isLeader())
+      await new Promise<void>((resolve) => this.runtime.after(1_000, resolve));
+    if (isBroken) throw new Error('no route to the cache');
+  }
+}
+
+@Injectable()
+class Tokens {
+  @LeaderOnly()
+  rotate(): void {}
+}
+
+async function start(worker: Provider[], api: Provider[] = [Tokens]): Promise<void> {
+  [seen, isBroken] = [[], false];
+  consuming.clear();
+  cluster = await ClusterTestingModule.start({
+    now: '2030-06-01T02:00:00Z',
+    seed: 1,
+    backend: 'engine',
+    nodes: [...APIS, ...WORKERS],
+    module: (node, name) => ({ imports: [node], providers: APIS.includes(name) ? api : worker }),
+  });
+  await letLead(cluster.node('api@a1'));
+  await cluster.advance(40_000);
+}
+
+async function letLead(heir: TestNode): Promise<void> {
+  for (const node of cluster.nodes) if (node.isRunning) node.leadership.deferToOthers(node !== heir, 'heir');
+  while (cluster.leader !== heir) {
+    cluster.leader?.leadership.stepDown();
+    await cluster.advance(3_000);
+  }
+}
+
+describe('a handler of the end of a term', () => {
+  @Injectable()
+  class Opener extends Work {
+    @OnLeadershipAcquired()
+    subscribe(): void {
+      consuming.add(this.name);
+    }
+  }
+  @Injectable()
+  class Closer extends Work {
+    @OnLeadershipLost()
+    unsubscribe(): void {
+      consuming.delete(this.name);
+    }
+  }
+
+  it('ends the work of a deputy from another class', async () => {
+    await start([Opener, Closer]);
+    expect(consuming.size).toBe(1);
+    const other = WORKERS.find((name) => !consuming.has(name)) ?? '';
+    await letLead(cluster.node(other));
+    expect([...consuming]).toEqual([other]);
+  });
+
+  it('runs once for a class whose first handler the leader has too', async () => {
+    const createFeeds = (isWorker: boolean): Provider => {
+      @Injectable()
+      class Feeds extends Work {
+        @OnLeadershipAcquired()
+        announce(): void {}
+
+        @(isWorker ? OnLeadershipAcquired() : () => undefined)
+        subscribe(): void {
+          consuming.add(this.name);
+        }
+
+        @(isWorker ? OnLeadershipAcquired() : () => undefined)
+        poll(): void {}
+
+        @OnLeadershipLost()
+        unsubscribe(): void {
+          if (isWorker) seen.push(this.name);
+          consuming.delete(this.name);
+        }
+      }
+      return Feeds;
+    };
+    await start([createFeeds(true)], [createFeeds(false), Tokens]);
+    const deputies = [...consuming];
+    const other = WORKERS.find((name) => !consuming.has(name)) ?? '';
+    seen = [];
+    await letLead(cluster.node(other));
+    expect([[...consuming], seen]).toEqual([[other], deputies]);
+  });
+
+  it('has ended before the next deputy begins any handler of its class', async () => {
+    @Injectable()
+    class Feeds extends Work {
+      @OnLeadershipAcquired()
+      announce(): void {}
+
+      @OnLeadershipAcquired()
+      subscribe(): void {
+        consuming.add(this.name);
+        seen.push(`${consuming.size} at once`);
+      }
+
+      @OnLeadershipLost()
+      async unsubscribe(): Promise<void> {
+        await new Promise<void>((resolve) => this.runtime.after(3_000, resolve));
+        consuming.delete(this.name);
+      }
+    }
+    await start([Feeds]);
+    const [deputy = ''] = consuming;
+    seen = [];
+    await cluster.node(deputy).stop();
+    await cluster.advance(5_000);
+    expect(seen).toEqual(['1 at once']);
+  });
+});
+
+describe('a timer that the work of a deputy has started', () => {
+  it('sees the term of the deputy', async () => {
+    @Injectable()
+    class Poller extends Work {
+      @OnLeadershipAcquired()
+      begin(): void {
+        const { leadership } = this;
+        this.later(500, () =>
+          seen.push(`${leadership.isLeader()} ${leadership.token} ${leadership.signal.aborted}`),
+        );
+      }
+    }
+    await start([Poller]);
+    expect(seen.at(-1)).toBe(`true ${cluster.leader?.leadership.token} false`);
+  });
+
+  it.each(['the leader', 'the deputy'])('goes on when its node is %s of a later term', async (role) => {
+    @Injectable()
+    class Batches extends Work {
+      private isStarted = false;
+
+      @OnLeadershipAcquired()
+      begin(): void {
+        if (this.leadership.leader?.name !== this.name) this.schedule();
+      }
+
+      @LeaderOnly()
+      schedule(): void {
+        if (!this.isStarted) this.repeat();
+        this.isStarted = true;
+      }
+
+      @LeaderOnly({ otherwise: 'skip' })
+      flush(): void {
+        seen.push(`${this.name} ${this.leadership.isLeader()} ${this.leadership.token}`);
+      }
+
+      private repeat(): void {
+        this.later(1_000, () => {
+          this.flush();
+          this.repeat();
+        });
+      }
+    }
+    await start([Batches]);
+    const deputy = cluster.node(seen.at(-1)?.split(' ')[0] ?? '');
+    for (const name of WORKERS) if (name !== deputy.name) await cluster.node(name).stop();
+    await letLead(role === 'the leader' ? deputy : cluster.node('api@a2'));
+    seen = [];
+    await cluster.advance(1_000);
+    expect(seen).toEqual([`${deputy.name} true ${cluster.leader?.leadership.token}`]);
+  });
+});
+
+it('a leader whose handler keeps failing waits for the run of a job on its deputy', async () => {
+  @Injectable()
+  class Reports extends Work {
+    @ClusterCron('1 2 * * *', { name: 'report' })
+    @LeaderOnly()
+    async render({ signal }: ClusterTick): Promise<void> {
+      await new Promise<void>((resolve) => {
+        this.runtime.after(150_000, resolve);
+        signal.addEventListener('abort', () => resolve());
+      });
+      seen.push(signal.aborted ? 'aborted' : 'done');
+    }
+  }
+  await start([Reports], [Sessions]);
+  isBroken = true;
+  await cluster.eventually('the run has ended', () => seen.length > 0, 200_000);
+  expect(seen).toEqual(['done']);
+  await cluster.eventually('the lead has moved', () => APIS.indexOf(cluster.leader?.name ?? '') > 0, 40_000);
+});
