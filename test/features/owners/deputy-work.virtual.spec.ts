@@ -9,6 +9,8 @@ import {
   LeaderOnly,
   OnLeadershipAcquired,
   OnLeadershipLost,
+  OnStoreWritten,
+  StoreWrittenEvent,
 } from '@nest-cluster/core';
 import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
@@ -233,4 +235,68 @@ it('a leader whose handler keeps failing waits for the run of a job on its deput
   await cluster.eventually('the run has ended', () => seen.length > 0, 200_000);
   expect(seen).toEqual(['done']);
   await cluster.eventually('the lead has moved', () => APIS.indexOf(cluster.leader?.name ?? '') > 0, 40_000);
+});
+
+it('a listener whose class is renamed in a deploy gets none of the events that the last deputy has handled', async () => {
+  @Injectable()
+  class Orders {
+    @OnStoreWritten('order:*')
+    @LeaderOnly()
+    book({ key }: StoreWrittenEvent): void {
+      seen.push(key);
+    }
+  }
+  @Injectable()
+  class Bookings extends Orders {}
+  const providers: Provider[] = [Orders];
+  await start(providers);
+  providers[0] = Bookings;
+  const written: string[] = [];
+  const write = async (): Promise<void> => {
+    written.push(`order:${written.length}`);
+    await cluster.finish(cluster.node('api@a1').store.set(written.at(-1) ?? '', 1));
+    await cluster.advance(3_000);
+  };
+  for (const name of WORKERS) {
+    await cluster.node(name).stop();
+    await write();
+    await cluster.node(name).start();
+    await letLead(cluster.node('api@a1'));
+    await write();
+  }
+  await cluster.advance(40_000);
+  expect(seen).toEqual(written);
+});
+
+it('a forwarded call finds the deputy after a restart of its node, and after a change of the leader', async () => {
+  @Injectable()
+  class Invoices {
+    @LeaderOnly({ forward: true })
+    async issue(): Promise<void> {
+      seen.push('issued');
+    }
+  }
+  await start([Invoices]);
+  const callAll = (): Promise<unknown> =>
+    cluster.finish(
+      Promise.all(
+        WORKERS.map((name) => cluster.node(name)).flatMap((node) =>
+          node.isRunning ? node.get(Invoices).issue() : [],
+        ),
+      ),
+    );
+  for (const name of WORKERS) {
+    await cluster.node(name).stop();
+    await callAll();
+    await cluster.node(name).start();
+    await callAll();
+  }
+  for (const name of ['api@a2', 'worker@w1', 'api@a1']) {
+    for (const node of cluster.nodes) node.leadership.deferToOthers(node.name !== name, 'heir');
+    cluster.leader?.leadership.stepDown();
+    await cluster.advance(5);
+    await callAll();
+    await cluster.advance(3_000);
+  }
+  expect(seen).toHaveLength(12);
 });

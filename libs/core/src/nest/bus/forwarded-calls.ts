@@ -11,6 +11,7 @@ import {
   type ForwardSubscription,
   originOf,
 } from '../leadership/leader-only.rules.js';
+import { followLeadership } from '../leadership/deputy-leadership.js';
 import type { Leadership } from '../leadership/leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
 import { checkTopic, requestLimits } from './arguments.js';
@@ -143,8 +144,13 @@ export function forward(
     // An error takes long to create, so only a leadership that may refuse is asked.
     const refusal = leadership.guarantee === 'best-effort' ? leadership.refusal?.() : undefined;
     if (refusal?.code === 'CLUSTER_NO_GUARANTEE') throw refusal;
+    // The method may pass between the leader and a deputy while the call waits (L24).
+    const lead =
+      leadership instanceof NamedLeadership
+        ? leadership
+        : followLeadership(leadership, () => findElection(undefined) ?? leadership);
     try {
-      return (await tracedCall('request', topic, () => bus.requestLeader(leadership, ask, args))) as Outcome;
+      return (await tracedCall('request', topic, () => bus.requestLeader(lead, ask, args))) as Outcome;
     } catch (error) {
       if (codeOf(error) !== 'CLUSTER_NO_HANDLER') throw error;
       throw new ClusterError(

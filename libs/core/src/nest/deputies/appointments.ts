@@ -63,10 +63,9 @@ export class Appointments {
   get hasRun(): boolean {
     const { staff } = this;
     if (staff?.release === undefined) return false;
-    return staff.deputies
-      .list()
-      .values()
-      .some(({ incarnation }) => staff.requests.get(incarnation)?.hasJobRun);
+    return [...staff.deputies.list().values()].some(
+      ({ incarnation }) => staff.requests.get(incarnation)?.hasJobRun,
+    );
   }
 
   /** The node to which this one, as the leader, has left the method. */

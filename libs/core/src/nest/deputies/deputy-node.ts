@@ -44,6 +44,8 @@ export class DeputyNode implements Deputation {
   /** The term whose leader may count this node as a deputy. */
   private bound: LeaderView | undefined;
   private leaseMs = Infinity;
+  /** The deputies in the last answer, and the token of its term. */
+  private known: { readonly token: number; readonly incarnations: readonly string[] } | undefined;
   /** All terms of one answer are there before any work begins, because one method may call another. */
   private held: DeputyEvent[] | undefined;
 
@@ -104,6 +106,15 @@ export class DeputyNode implements Deputation {
     );
     // A timer that a handler has left behind belongs to whichever term this node has now.
     return owner instanceof DeputyLeadership && (isInsideWork(owner) || owner.hasLease) ? owner : undefined;
+  }
+
+  listDeputies(): string[] {
+    const [{ known, offers }, data] = [this, this.node.running?.data];
+    if (known === undefined || known.token !== this.leadership.leader?.token || !data?.isMember) return [];
+    return known.incarnations.filter((incarnation) => {
+      const deputy = offers.findOfferer(incarnation);
+      return deputy !== undefined && !data.bus.isLeaving(deputy.node);
+    });
   }
 
   /** The handler keeps failing on this node, so another deputy takes it if there is one (L23). */
@@ -178,7 +189,7 @@ export class DeputyNode implements Deputation {
       kind: this.appointments.kind,
       token: leader.token,
       serial: ++this.serial,
-      hasJobRun: posts.values().some(({ deputy }) => deputy.isRunningJob),
+      hasJobRun: [...posts.values()].some(({ deputy }) => deputy.isRunningJob),
       times: this.ages.merge([]),
       wanted,
       held: held.filter((label) => posts.get(label)?.lease.state.type === 'held'),
@@ -219,6 +230,7 @@ export class DeputyNode implements Deputation {
     const own = new Set(this.offers.listOwnMethods());
     this.ages.merge(times);
     this.leaseMs = leaseMs;
+    this.known = { token, incarnations: [...new Set(deputies.map(([, , incarnation]) => incarnation))] };
     for (const { lease } of this.posts.values()) lease.named = null;
     for (const [label, name, incarnation] of deputies) {
       const post = own.has(label) ? this.openPost(label) : undefined;

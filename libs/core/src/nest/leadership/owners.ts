@@ -27,4 +27,6 @@ export interface Deputation {
   find(label: string): Leadership | undefined;
   /** The term of a deputy to which the current call belongs. */
   findCurrent(): Leadership | undefined;
+  /** The incarnations of the deputies that do not shut down. Only a node whose methods the leader lacks knows them. */
+  listDeputies(): string[];
 }

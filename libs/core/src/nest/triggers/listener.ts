@@ -45,6 +45,7 @@ export interface ListenerParts extends ExchangeParts {
   readonly positions: Positions;
   readonly clock: ClusterClock;
   readonly store: StoreAccess;
+  readonly listDeputies: () => readonly string[];
 }
 
 export class Listener {
@@ -268,12 +269,21 @@ export class Listener {
     if (replayed.size > 0) backlog.putFirst(replayed);
   }
 
-  /** A leader that has this method under another name sends no receipts for this name. Its own departure must still reach the next leader. */
+  /** A leader or a deputy that has this method under another name sends no receipts for this name. Its own departure must still reach the next leader. */
   private isLeftToLeader({ event }: EventChange): boolean {
-    const leader = this.parts.offers.findOfferer(this.election.leader?.incarnation);
-    if (leader === undefined) return false;
-    if (event.type === 'nodeDown' && event.node.incarnation === leader.node.incarnation) return false;
-    return this.isRenamedOn(leader);
+    const { leader } = this.election;
+    if (leader === null) return false;
+    // Deputies matter only if the leader of the cluster lacks this listener.
+    const isServed = this.exchange.isPeer(leader.name) || this.election.isLastLeader;
+    const deputies =
+      isServed || electionNameOf(this.handlers[0]?.method ?? {}) ? [] : this.parts.listDeputies();
+    return [leader.incarnation, ...deputies].some((incarnation) => {
+      const runner = this.parts.offers.findOfferer(incarnation);
+      if (runner === undefined) return false;
+      return (
+        !(event.type === 'nodeDown' && event.node.incarnation === incarnation) && this.isRenamedOn(runner)
+      );
+    });
   }
 
   /** Many methods share a name such as `handle`, so only another listener can be this one under a new name. */

@@ -69,7 +69,20 @@ export class Listeners {
     @Inject(RUNTIME) runtime: Runtime,
   ) {
     const { bodyBytesMax } = options.bus;
-    this.parts = { bus, subjects, offers, node, runtime, bodyBytesMax, events, positions, clock, store };
+    const listDeputies = (): string[] => leadership.deputation?.listDeputies() ?? [];
+    this.parts = {
+      listDeputies,
+      bus,
+      subjects,
+      offers,
+      node,
+      runtime,
+      bodyBytesMax,
+      events,
+      positions,
+      clock,
+      store,
+    };
     // Under a fake, the method itself asks that whether it leads.
     if (offered === leadership) explorer.addRoute((handler) => this.route(handler));
     events.subscribe('storeReady', () => this.noteCopy(), LABEL);
