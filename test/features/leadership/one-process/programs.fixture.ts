@@ -104,7 +104,9 @@ export function drawProgram(seed: number): Program {
     caller: may(0.2) ? pick('cron', 'interval', 'timeout') : undefined,
     steps: [...new Set(times)]
       .sort((a, b) => a - b)
-      .map((at) => ({ at, name: pick(...names), node: pick(0, 1, 2) })),
+      .map((at) => ({ at, name: pick(...names), node: pick(0, 1, 2) }))
+      // Nest itself crashes if the date has passed when `initialDelay` starts the job.
+      .filter(({ at, name }) => !(name === 'setDate' && options.initialDelay && at < 2 * TICK_MS)),
     closeAt: TICK_MS * (ticks + 1) + pick(750, 2_750),
   };
 }
