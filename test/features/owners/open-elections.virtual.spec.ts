@@ -24,6 +24,20 @@ describe.each(BACKENDS)('open elections on the backend %s', (backend) => {
     expect([...world.held].map(({ election }) => election).sort()).toEqual(listNames(5));
   });
 
+  it('follow the order of calls that are not awaited', async () => {
+    const cluster = await startWorld(backend);
+    const { leadership } = cluster.node('b');
+    const [open, close] = [
+      leadership.openElection.bind(leadership),
+      leadership.closeElection.bind(leadership),
+    ];
+    await cluster.finish(
+      Promise.all([open(ONE), close(ONE), open('account:2'), close('account:2'), open('account:2')]),
+    );
+    await cluster.advance(20_000);
+    expect([...world.held].map(({ election }) => election)).toEqual(['account:2']);
+  });
+
   it('are in a backup', async () => {
     const first = await startWorld(backend);
     await world.open(listNames(3));

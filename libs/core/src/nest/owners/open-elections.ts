@@ -4,6 +4,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { pause, type Runtime } from '../../ports/runtime.js';
 import { codeOf } from '../../ports/unknown-value.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
+import { CallOrder } from '../crons/call-order.js';
 import { StorageCheck } from '../crons/running/storage-check.js';
 import { isElectionName, type ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { checkFences, confirmFences, isInsideWork } from '../leadership/current-work.js';
@@ -29,6 +30,8 @@ type Closing = readonly [name: string, id: string];
 @Injectable()
 export class OpenElections implements Openings {
   private readonly storage: StorageCheck;
+  /** The calls of this process for one name are stored in their order, even if the application does not await them. */
+  private readonly order: CallOrder;
   /** The calls that are under way, by name. They count for the limit. */
   private readonly opening = new Map<string, number>();
 
@@ -45,6 +48,7 @@ export class OpenElections implements Openings {
   ) {
     leadership.openings = this;
     this.storage = new StorageCheck(options, runtime);
+    this.order = new CallOrder(options.store, runtime);
     const answer = async ([name, id]: Closing): Promise<void> => {
       entries.end(name, id);
       await leadership.awaitDeparture(name);
@@ -58,7 +62,11 @@ export class OpenElections implements Openings {
     return this.entries.isClosed(name);
   }
 
-  async open(name: string): Promise<void> {
+  open(name: string): Promise<void> {
+    return this.order.run(OPENING_PREFIX, name, () => this.storeOpening(name));
+  }
+
+  private async storeOpening(name: string): Promise<void> {
     const { leadership, opening, placement, node } = this;
     await this.store.whenReady(this.options.store.writeTimeoutMs);
     await this.storage.checkOpening(name, node.running?.storeEngine, node.shutdown.signal);
@@ -86,11 +94,16 @@ export class OpenElections implements Openings {
   }
 
   async close(name: string): Promise<void> {
-    const election = this.leadership.findElection(name);
-    const ownerBefore = election?.leader?.name;
-    const closed = await this.change(name, (known) =>
-      isOpen(known) ? { id: known.id, isClosed: true } : undefined,
-    );
+    const { election, ownerBefore, closed } = await this.order.run(OPENING_PREFIX, name, async () => {
+      const found = this.leadership.findElection(name);
+      return {
+        election: found,
+        ownerBefore: found?.leader?.name,
+        closed: await this.change(name, (known) =>
+          isOpen(known) ? { id: known.id, isClosed: true } : undefined,
+        ),
+      };
+    });
     if (closed === undefined) return;
     const owner = election?.leader?.name ?? ownerBefore;
     this.entries.end(name, closed.id);
