@@ -39,7 +39,10 @@ describe('RequestTimeouts', () => {
       await expect(timeouts.within(refuse)).rejects.toThrow('refused');
       jest.advanceTimersByTime(7);
     }
+    // Frequent requests also share the pulse of the clock, which ends by itself.
+    jest.advanceTimersByTime(50);
     expect(jest.getTimerCount()).toBe(1);
+    for (let index = 0; index < 2; index++) await timeouts.within(async () => index);
     timeouts.close(new Error('closed'));
     expect(jest.getTimerCount()).toBe(0);
   });

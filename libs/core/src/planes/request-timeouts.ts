@@ -57,6 +57,7 @@ export class RequestTimeouts {
   /** Rejects and aborts all pending requests, and rejects later ones (N6). */
   close(reason: Error): void {
     this.closed = reason;
+    this.clock.rest();
     for (const timeout of this.running) this.abort(timeout, reason);
   }
 

@@ -42,7 +42,13 @@ export class WaitClock {
     if (--this.waits > 0) return;
     this.endedAt = this.timers.mono();
     this.countBlock(this.endedAt);
-    if (this.isFrequent) return;
+    if (!this.isFrequent) this.rest();
+  }
+
+  /** No further wait follows soon, so no timer outlasts the present ones. */
+  rest(): void {
+    this.isFrequent = false;
+    if (this.waits > 0) return;
     this.cancelPulse?.();
     this.cancelPulse = undefined;
   }
