@@ -44,4 +44,13 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     replace: '[term, -Infinity]',
     ...LOST_OWNERS,
   },
+  {
+    fault: 'a merge drops a term of an election unnoticed',
+    breaks: ['L1', 'L21'],
+    file: 'elections/election.js',
+    find: 'record.revision < this.revision',
+    replace: 'false',
+    scenarios: ['lostOwners'],
+    options: ['--owners'],
+  },
 ];

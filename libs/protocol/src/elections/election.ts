@@ -55,6 +55,8 @@ export class Election {
   /** Undefined unless this node has entered because the election is open. */
   role: OpenRole | undefined;
   private state: State = IDLE;
+  /** The monotonic time until which a term that a merge has dropped may last. */
+  private barredUntil = -Infinity;
   /** The write that waits for its answer, and the session that it names. */
   private writing: { readonly request: number; readonly session: string } | undefined;
   private retryAt = 0;
@@ -64,6 +66,8 @@ export class Election {
   constructor(
     private readonly name: string,
     private readonly node: ElectionNode,
+    /** The last known revision of the register. Only a merge lowers it, which has then dropped a later term (V5). */
+    private revision: number,
   ) {}
 
   /** A session may survive the loss of a register. No session lists an open election, so the next leader would not wait for this one (L21). */
@@ -79,6 +83,16 @@ export class Election {
   /** This node has left, and has nothing to release. */
   get isOver(): boolean {
     return !this.isEntered && this.state.type === 'idle' && this.writing === undefined;
+  }
+
+  /** The session of a dropped term may go on, so its leader must stop, and all others must wait for that (L1). */
+  noteRecord(record: ElectionRecord<ElectionContent> | undefined, now: Instant): void {
+    if (record === undefined) return;
+    const isDropped = record.revision < this.revision;
+    this.revision = record.revision;
+    if (!isDropped) return;
+    this.barredUntil = now.mono + outlasting(this.node.context.config.ttlMs);
+    this.lose('leaseTaken');
   }
 
   /** Does what is due, and returns the monotonic time of the next review. */
@@ -127,6 +141,7 @@ export class Election {
   /** After a late answer, the session may be over, and another node may lead. */
   private won(token: number, session: string, last: number, now: Instant): void {
     const { context, session: own } = this.node;
+    if (now.mono < this.barredUntil) return;
     if (!this.isEntered || token < last || !isHeld(own.lease(session, token), now)) return;
     this.state = { type: 'leading', token, session, since: now.mono };
     context.effects.push({ type: 'acquired', election: this.name, token });
@@ -161,6 +176,7 @@ export class Election {
     // If a majority has restarted, the registers are lost, and the node that held the election may not know it yet (L1).
     if (last === '' && !context.config.isAlone())
       at = Math.max(at, this.findLastLoss(at) + outlasting(context.config.ttlMs));
+    at = Math.max(at, this.barredUntil);
     const turns = this.countTurns(last);
     // A node that has just started cannot prove that a name is new. One that can releases it, and then the heir need not wait.
     if (last === '' && this.role !== undefined && turns > 0) {

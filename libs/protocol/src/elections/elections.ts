@@ -113,6 +113,7 @@ class Elections implements ElectionMachine {
         if (input.record === undefined) this.records.delete(input.election);
         else this.records.set(input.election, input.record);
         if (input.record && input.record.content.session === this.sessionId) this.track(input.election);
+        this.entered.get(input.election)?.election.noteRecord(input.record, now);
         return this.changed(input.election);
       case 'answered':
         if (this.session.answered(input.request, input.outcome, now)) return;
@@ -162,7 +163,7 @@ class Elections implements ElectionMachine {
 
   private track(name: string): Entered {
     const entered = this.entered.get(name) ?? {
-      election: new Election(name, this.node),
+      election: new Election(name, this.node, this.records.get(name)?.revision ?? 0),
       reviewAt: 0,
       leader: null,
     };
