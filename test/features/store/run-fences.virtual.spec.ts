@@ -199,8 +199,8 @@ describe.each(BACKENDS)('X8 on the %s', (backend) => {
       expect(await outliveTerm(3, disturb)).toEqual(['CLUSTER_NOT_LEADER', true, 'done']);
     },
     {
-      'any later term counts': replaceMethod('Leadership', 'extendReign', (extend, [, token]) =>
-        extend({ followsItself: () => true }, token),
+      'any later term counts': replaceMethod('Leadership', 'acquired', (acquire, [provider, token]) =>
+        acquire(Object.assign(provider as object, { followsItself: () => true }), token),
       ),
     },
   );
