@@ -157,14 +157,15 @@ describe.each(ADAPTERS)('permissions on %s', (adapter) => {
       const full = { 'x-cluster-token': TOKEN };
       const read = async (path: string, headers = READER): Promise<string> =>
         (await answered(send(origin, 'GET', `/cluster/${path}`, { headers }))).text;
-      const { body } = await fetch(`${origin}/cluster/events`, { headers: READER });
+      // Node cancels a body without a reader when it collects the response.
+      const chunks = (await fetch(`${origin}/cluster/events`, { headers: READER })).body?.values();
       await new ClusterKeyv(store, { prefix }).set(`${SECRET}:user`, 'ada');
       expect(await read('keys', full)).toContain(SECRET);
       expect(JSON.parse(await read(`keys?prefix=${prefix}a`))).toMatchObject({ total: 0 });
       const lists = [await read('keys'), await read(`keys?prefix=${prefix}&separators=:`)];
       await answered(send(origin, 'DELETE', `/cluster/keys/${prefix}${SECRET}:user`, { headers: full }));
       let events = '';
-      for await (const chunk of body ?? [])
+      for await (const chunk of chunks ?? [])
         if (/"key\.delete".*\n\n/.test((events += Buffer.from(chunk).toString()))) break;
       for (const text of [...lists, events, await read('history')]) {
         expect(text).toContain(`${prefix}#`);
