@@ -32,7 +32,7 @@ export {
   type Runtime,
 } from './ports/runtime.js';
 export { asError, codeOf, describeError, isRecord, messageOf, stackOf } from './ports/unknown-value.js';
-export type { CloseMode, Transport, TransportListener } from './ports/transport.js';
+export type { CloseMode, Transport, TransportListener, TransportFactory } from './ports/transport.js';
 // Drivers for the protocol's state machines.
 export {
   createControlPlane,
@@ -55,7 +55,6 @@ export {
   type RegisterNews,
   type ReplicaNews,
   type TcpTransportOptions,
-  type TransportFactory,
   type VoterNews,
 } from './planes/index.js';
 export { startOf, VirtualTime, type VirtualTimeOptions } from './planes/virtual-time.js';

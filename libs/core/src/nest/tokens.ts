@@ -16,12 +16,17 @@ export const BACKEND = Symbol('BACKEND');
 /** The `RegisterTable` of the backend. */
 export const REGISTER_TABLE = Symbol('REGISTER_TABLE');
 
+/** The `EmbeddedRegisters` of the mesh. They are idle on an engine. */
+export const EMBEDDED_REGISTERS = Symbol('EMBEDDED_REGISTERS');
+
 /** The `Standing` of this node in its backend. */
 export const STANDING = Symbol('STANDING');
 
 /** `StoreDisk`: the disk of this node, if its backend has one. */
 export const STORE_DISK = Symbol('STORE_DISK');
 
+/** `CreateMirror`: for a mesh whose entries an engine keeps. */
+export const CREATE_MIRROR = Symbol('CREATE_MIRROR');
 /** Creates the data plane. Tests replace it. */
 export const CREATE_DATA_PLANE = Symbol('CREATE_DATA_PLANE');
 /** Creates the control plane. Tests replace it. */

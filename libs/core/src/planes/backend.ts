@@ -8,7 +8,6 @@ import type {
   RegisterOutcome,
 } from '@nest-cluster/protocol';
 import type { ControlPlane } from '../ports/control-plane.js';
-import type { MessageBus } from './bus/message-bus.js';
 
 /** Which nodes are up. */
 export interface Membership extends Pick<
@@ -26,16 +25,6 @@ export interface Membership extends Pick<
   isReportedEarly?(incarnation: string): boolean;
   /** The process has left its will (G10). */
   hasEnded?(incarnation: string): boolean;
-}
-
-/** Carries messages between the nodes. */
-export interface Messaging {
-  /** This node is in the cluster. */
-  readonly isMember: boolean;
-  /** Throws `CLUSTER_NOT_STARTED` while this node is not in the cluster. */
-  readonly bus: MessageBus;
-  /** Reports the leader and its token; undefined when none is known. */
-  leads?(leader: Incarnation | undefined, token: number): void;
 }
 
 /** A call that waits for its outcome. */

@@ -3,15 +3,13 @@ export { AwaitedWrites, type WriteCounter } from './bus/awaited-writes.js';
 export {
   callRegister,
   type Membership,
-  type Messaging,
   type RegisterTable,
   type SlotSurvey,
   type ListedRegister,
 } from './backend.js';
 
 // The control plane: membership and leadership.
-export type { ControlPlaneConfig, TransportFactory } from './control-plane/config.js';
-export type { LinkSecurity } from '../wire/index.js';
+export type { ControlPlaneConfig } from './control-plane/config.js';
 export { createControlPlane } from './control-plane/control-plane.js';
 export { onlyPnp } from './control-plane/node-options.js';
 export { SpareThread } from './control-plane/spare-thread.js';
@@ -49,7 +47,6 @@ export { ReplicaDriver, type ReplicaNews } from './data-plane/replica-driver.js'
 export { MachineDriver, Stepper, type DrivenReplica } from './machine-driver.js';
 export { NodeDriver, type DrivenMachine } from './control-plane/node-driver.js';
 export { decodeMessage, setInstanceCheck } from '../wire/index.js';
-export { BEHIND_ALL, drawRandom } from './control-plane/identity.js';
 export { MemoryNetwork } from './memory-network.js';
 export { createTcpTransport, type TcpTransportOptions } from '../wire/index.js';
 export { containerBytes, usableBytes } from '../wire/index.js';

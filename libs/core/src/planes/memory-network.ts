@@ -5,9 +5,13 @@
 import { channelOf, LINK_FRAMES } from '../wire/index.js';
 import { ClusterError, type Address, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import { contactPoint } from '../ports/contact-point.js';
-import type { Transport, TransportCounters, TransportListener } from '../ports/transport.js';
+import type {
+  Transport,
+  TransportCounters,
+  TransportListener,
+  TransportFactory,
+} from '../ports/transport.js';
 import { NODE_RUNTIME, type Runtime } from '../ports/runtime.js';
-import type { TransportFactory } from './control-plane/config.js';
 
 /** An in-process network for tests. */
 export class MemoryNetwork {

@@ -2,10 +2,11 @@
  * Discovery strategies. A strategy only returns contact points (D1): stale or partial lists are fine, because
  * membership decides which nodes are up. A strategy that throws or returns garbage never stops the node (D3).
  */
+import type { ContactPoint } from './contact-point.js';
 import type { Runtime } from './runtime.js';
+import type { Environment, OptionProblem } from './setting-reader.js';
 
-/** `host:port` of a control plane. IPv6 hosts in brackets. */
-export type ContactPoint = string;
+export type { ContactPoint, Environment, OptionProblem };
 
 /**
  * Finds other nodes. Implement it to look up nodes in a registry of your own, and pass an instance or the
@@ -101,21 +102,6 @@ export type StrategyRejection =
   | 'gossipOtherCluster'
   | 'registryInvalid'
   | 'unknownKey';
-
-/** Environment variables, as read at start. */
-export type Environment = Readonly<Record<string, string | undefined>>;
-
-/** An invalid setting. All of them are reported at once, at start. */
-export interface OptionProblem {
-  /** Name of the option in code, such as `gossip.port`. */
-  readonly option: string;
-  /** The invalid value. */
-  readonly value: unknown;
-  /** The rule, such as `a whole number from 1 to 65535`. */
-  readonly rule: string;
-  /** The environment variable that sets it, if there is one. */
-  readonly variable?: string;
-}
 
 /** Settings of a strategy, returned by its factory. Becomes a strategy once the environment is known. */
 export interface StrategyDefinition {

@@ -1,5 +1,4 @@
 /** Parses and formats contact points: `host:port`, IPv6 hosts in brackets. */
-import type { ContactPoint } from './cluster-strategy.js';
 
 export const PORT_MAX = 65_535;
 /** Longest host name in DNS. */
@@ -90,3 +89,6 @@ export function addressesIn(items: readonly string[]): readonly string[] {
   }
   return addresses;
 }
+
+/** `host:port` of a control plane. IPv6 hosts in brackets. */
+export type ContactPoint = string;

@@ -2,7 +2,6 @@
  * Resolves a setting: the option in code, then the environment variable, then the default. Collects problems
  * instead of throwing, so all of them are reported at once.
  */
-import type { Environment, OptionProblem } from './cluster-strategy.js';
 import { isPort } from './contact-point.js';
 import { didYouMean } from './nearest-name.js';
 import {
@@ -200,4 +199,19 @@ function unitOf(option: string): Unit {
 function integerOf(value: unknown, unit?: Unit): number | undefined {
   const number = numberOf(value, unit);
   return Number.isSafeInteger(number) ? number : undefined;
+}
+
+/** Environment variables, as read at start. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** An invalid setting. All of them are reported at once, at start. */
+export interface OptionProblem {
+  /** Name of the option in code, such as `gossip.port`. */
+  readonly option: string;
+  /** The invalid value. */
+  readonly value: unknown;
+  /** The rule, such as `a whole number from 1 to 65535`. */
+  readonly rule: string;
+  /** The environment variable that sets it, if there is one. */
+  readonly variable?: string;
 }

@@ -114,3 +114,23 @@ export interface TransportCounters {
 
 /** `flush` sends all queued frames first. `abort` discards them, including those that the kernel would retransmit. */
 export type CloseMode = 'flush' | 'abort';
+
+/** Creates the transport of a node from its name and listening address. */
+export type TransportFactory = (self: {
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+}) => Transport;
+
+/** How links are authenticated and encrypted (W1, W2). */
+export type LinkSecurity =
+  /** Secrets of the cluster. The first is offered first, all are accepted (W3). */
+  | { readonly kind: 'psk'; readonly secrets: readonly string[] }
+  /**
+   * PEM texts. Every holder of a certificate signed by `ca` is a node of the cluster, whatever name the
+   * certificate contains, because addresses of nodes change. So the authority must be the cluster's own,
+   * never a public one.
+   */
+  | { readonly kind: 'certificates'; readonly ca: string; readonly cert: string; readonly key: string }
+  /** Neither authentication nor encryption. */
+  | { readonly kind: 'plain' };

@@ -14,7 +14,6 @@ export { BusFrameWriter } from './codecs/bus-writer.js';
 export { CHANNELS, channelOf, LINK_FRAMES, type ChannelName } from './codecs/channels.js';
 export { decodeMessage, encodeMessage } from './codecs/codec.js';
 export * from './limits.js';
-export type { LinkSecurity } from './links/security.js';
 export { createTcpTransport, type TcpTransportOptions } from './links/tcp-transport.js';
 export type { StoreBounds } from './codecs/store-format.js';
 export { checkKey } from './codecs/store-key.js';

@@ -3,10 +3,10 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, type RegisterOperation, type RegisterOutcome } from '@nest-cluster/protocol';
-import { callRegister, Registers, type RegisterTable } from '../../planes/index.js';
+import { callRegister, type RegisterTable } from '../../planes/index.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { OWN_LEADERSHIP, REGISTER_TABLE, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
+import { OWN_LEADERSHIP, REGISTER_TABLE, RESOLVED_OPTIONS, RUNTIME, EMBEDDED_REGISTERS } from '../tokens.js';
 import { FailingCalls } from '../warnings/failing-calls.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -14,8 +14,8 @@ import { settlesWithin } from '../with-timeout.js';
 import { LoopBudget } from '../loop-budget.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
-import { TextLogger } from '../text-logger.js';
 import { CallBudget } from './call-budget.js';
+import type { EmbeddedRegisters } from '../../ports/embedded-registers.js';
 
 /** An outcome that the leader has decided. */
 export type Decided = Extract<RegisterOutcome, { readonly type: 'done' | 'conflict' }>;
@@ -33,7 +33,6 @@ const CHECK_MS = 100;
 export class Decisions {
   readonly turn: LoopBudget;
   readonly budget: CallBudget;
-  private readonly logger = new TextLogger('Cluster');
   private readonly failing: FailingCalls;
   private calls: Calls = { open: 0 };
   private earlierCalls: Promise<unknown> | undefined;
@@ -41,7 +40,7 @@ export class Decisions {
   constructor(
     @Inject(REGISTER_TABLE) readonly registers: RegisterTable,
     /** Only for the embedded store, which keeps its conditional entries there. */
-    @Inject(Registers) readonly embedded: Registers,
+    @Inject(EMBEDDED_REGISTERS) readonly embedded: EmbeddedRegisters,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(SharedLimits) private readonly limits: SharedLimits,
@@ -58,18 +57,6 @@ export class Decisions {
       settle: (timeoutMs) => this.finish(timeoutMs),
       finish: (timeoutMs) => this.finishLast(timeoutMs),
       left: () => (this.earlierCalls = undefined),
-    });
-    embedded.subscribe((news) => {
-      if (news.type === 'resumed') this.logger.log('conditional writes, locks and elections continue');
-      if (news.type !== 'blocked') return;
-      if (news.isBlocked)
-        warnings.raise(
-          'CLUSTER_DECISIONS_BLOCKED',
-          'conditional writes, locks, elections by name and scheduled jobs wait: a node that may have their latest state does not ' +
-            'respond. If it still runs, restore the connection to it. If it has ended, a node must run in its place; once one does, ' +
-            'the cluster continues by itself, or CLUSTER_MAJORITY_LOST names the remedy',
-        );
-      else warnings.clear('CLUSTER_DECISIONS_BLOCKED');
     });
   }
 

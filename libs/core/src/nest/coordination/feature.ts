@@ -1,5 +1,4 @@
 import type { Feature } from '../node/node-part.js';
-import { Registers } from '../../planes/index.js';
 import { Decisions } from './decisions.js';
 import { ClusterClock } from './cluster-clock.js';
 import { ClockWatch } from './clock-watch.js';
@@ -8,7 +7,6 @@ import { STORE_RUNTIME } from '../tokens.js';
 
 export const COORDINATION: Feature = {
   providers: [
-    Registers,
     Decisions,
     ClusterClock,
     StoreClock,

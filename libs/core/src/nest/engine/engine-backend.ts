@@ -3,14 +3,11 @@ import { hostname } from 'node:os';
 import { Inject, Injectable } from '@nestjs/common';
 import { invariant, type Address, type NodeName } from '@nest-cluster/protocol';
 import {
-  BEHIND_ALL,
-  drawRandom,
   EngineLockTable,
   EngineNode,
   EphemeralEntries,
   MESH_RUNS,
   type EngineTask,
-  type Messaging,
 } from '../../planes/index.js';
 import type { EngineConnection, EngineSpace } from '../../ports/cluster-engine.js';
 import { inBackground, type Runtime } from '../../ports/runtime.js';
@@ -19,9 +16,8 @@ import { ClockWatch } from '../coordination/clock-watch.js';
 import { StoreClock } from '../coordination/store-clock.js';
 import { RegisterLease } from '../lease-register/register-lease.js';
 import { SharedServer } from '../lease-register/shared-server.js';
-import { ApplicationParts } from '../lifecycle/application-parts.js';
 import { attempt } from '../node/attempt.js';
-import type { Backend, OpenBackend } from '../node/backend.js';
+import type { Backend, OpenBackend, ApplicationSetup } from '../node/backend.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { MirrorStore } from '../store/engine/mirror-store.js';
@@ -34,6 +30,10 @@ import { traceparent } from '../tracing/traced.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 import { EngineStanding } from './engine-standing.js';
 import { otherName } from '../options/node-address.js';
+import { drawRandom } from '../node/incarnation-draws.js';
+import { BEHIND_ALL } from '../../ports/priority.js';
+import type { Messaging } from '../node/node-part.js';
+import { StoreEngineRequests } from '../store/engine/engine-requests.js';
 
 /** Duration of a warning after the last failure, if the task is not tried again, in milliseconds. */
 const FAILED_MS = 60_000;
@@ -49,7 +49,6 @@ export class EngineBackend implements Backend {
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
-    @Inject(ApplicationParts) private readonly application: ApplicationParts,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(EphemeralEntries) private readonly entries: EphemeralEntries,
@@ -64,7 +63,7 @@ export class EngineBackend implements Backend {
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {}
 
-  async open(): Promise<OpenBackend> {
+  async open(application: ApplicationSetup): Promise<OpenBackend> {
     const { options, node, runtime } = this;
     const { engine, cluster } = options;
     invariant(engine !== undefined, 'only a node with an engine opens this backend');
@@ -84,8 +83,10 @@ export class EngineBackend implements Backend {
       this.bus.writes,
     );
     this.opened = { connection, plane, store };
-    if (connection.records)
-      this.sessionRecords.open(engine.name, connection.records, store.watchRefusals('keep web sessions'));
+    if (connection.records) {
+      const requests = new StoreEngineRequests(engine.name, options.store, this.storeClock.runtime);
+      this.sessionRecords.open(connection.records, requests, store.watchRefusals('keep web sessions'));
+    }
     if (connection.counts) this.requestCounts.open(connection.counts, store);
     this.table.hasEarlierWrites = () => {
       const head = connection.storeHeadAtLock?.();
@@ -118,7 +119,7 @@ export class EngineBackend implements Backend {
         records: { engine: store, isShared: false },
         schedules: connection.schedules,
         isNewCluster: () => plane.isNewCluster,
-        leadership: this.application.leadership(lease),
+        leadership: application.leadership(lease),
         keepsName: true,
       },
       self: plane.self,

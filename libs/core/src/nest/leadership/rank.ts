@@ -1,8 +1,8 @@
 /** The order in which the candidates run for a lease in another system (L7). */
 import { bySeniority, isObserver, type NodeInfo } from '@nest-cluster/protocol';
-import { BEHIND_ALL } from '../../planes/index.js';
 import type { RunningNode } from '../node/node-part.js';
 import type { WorkHold } from './work-hold.js';
+import { BEHIND_ALL } from '../../ports/priority.js';
 
 /** The other healthy members that may lead, and that do not shut down. */
 export function otherCandidates({ plane, data }: RunningNode): readonly NodeInfo[] {

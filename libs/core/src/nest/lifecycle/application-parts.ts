@@ -22,9 +22,10 @@ import { bindApplication } from '../provider-method.js';
 import { LocalNode } from '../node/local-node.js';
 import { LeaderOnlyExplorer } from '../leadership/leader-only.explorer.js';
 import { needsLeader } from '../leadership/leader-only.rules.js';
+import type { ApplicationSetup } from '../node/backend.js';
 
 @Injectable()
-export class ApplicationParts {
+export class ApplicationParts implements ApplicationSetup {
   private readonly hooks: HooksReminder;
   private checkWork: ((work: string) => void) | undefined;
 
@@ -53,7 +54,6 @@ export class ApplicationParts {
     this.explorer.endListeners();
   }
 
-  /** Lets `check` refuse the work that needs a leader: what the application has now, and each such handler of a lazy module. */
   checkLeaderWork(check: (work: string) => void): void {
     this.checkWork = check;
     if (this.leaderOnly.work !== undefined) check(this.leaderOnly.work);

@@ -176,7 +176,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
     const { node, reporter } = this;
     const { shutdown } = node;
     shutdown.check();
-    const backend = await this.backend.open();
+    const backend = await this.backend.open(this.application);
     const checking = node.check(backend.running);
     if (checking) await checking;
     shutdown.check();

@@ -1,4 +1,4 @@
-import { createDataPlane } from '../../planes/index.js';
+import { createDataPlane, Registers } from '../../planes/index.js';
 import type { Feature } from '../node/node-part.js';
 import { CREATE_DATA_PLANE } from '../tokens.js';
 import { CONTROL_PLANE_PROVIDERS } from './control-plane-providers.js';
@@ -13,6 +13,7 @@ export const MESH: Feature = {
   providers: [
     ...CONTROL_PLANE_PROVIDERS,
     { provide: CREATE_DATA_PLANE, useValue: createDataPlane },
+    Registers,
     StoreLifecycle,
     FoundingGate,
     LeaderHandover,

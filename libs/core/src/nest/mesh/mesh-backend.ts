@@ -3,9 +3,8 @@ import { Inject, Injectable } from '@nestjs/common';
 import { createQuorumLeadership, Registers, type createControlPlane } from '../../planes/index.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { announce } from '../lifecycle/announcement.js';
-import { ApplicationParts } from '../lifecycle/application-parts.js';
 import { attempt } from '../node/attempt.js';
-import type { Backend, OpenBackend } from '../node/backend.js';
+import type { Backend, OpenBackend, ApplicationSetup } from '../node/backend.js';
 import { isNameChosen, planeConfig } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { assumptionsOf, listOptions } from '../options/voting-options.js';
@@ -25,7 +24,6 @@ export class MeshBackend implements Backend {
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(CREATE_CONTROL_PLANE) private readonly createPlane: typeof createControlPlane,
-    @Inject(ApplicationParts) private readonly application: ApplicationParts,
     @Inject(MeshNode) private readonly node: MeshNode,
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
     @Inject(Registers) private readonly registers: Registers,
@@ -33,8 +31,8 @@ export class MeshBackend implements Backend {
     @Inject(NodeDisk) private readonly disk: NodeDisk,
   ) {}
 
-  async open(): Promise<OpenBackend> {
-    const { options, application, node, store } = this;
+  async open(application: ApplicationSetup): Promise<OpenBackend> {
+    const { options, node, store } = this;
     const { shutdown } = node;
     const loaded = await shutdown.orStop(application.strategy());
     application.checkLeaderWork((work) => checkSetup(options, loaded, work));

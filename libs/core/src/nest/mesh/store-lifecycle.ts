@@ -11,17 +11,24 @@ import type { ClusterBus } from '../bus/cluster-bus.js';
 import { StoreClock } from '../coordination/store-clock.js';
 import { dataPlaneConfig } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { CREATE_DATA_PLANE, OWN_BUS, RESOLVED_OPTIONS, RUNTIME, OWN_LEADERSHIP } from '../tokens.js';
+import {
+  CREATE_DATA_PLANE,
+  OWN_BUS,
+  RESOLVED_OPTIONS,
+  RUNTIME,
+  OWN_LEADERSHIP,
+  CREATE_MIRROR,
+} from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { ConflictResolver } from '../store/conflict-resolver.js';
 import { ConditionalEntries } from '../store/conditional-entries.js';
-import { MirrorStore } from '../store/engine/mirror-store.js';
 import { withoutEntries } from '../store/engine/without-entries.js';
 import { StoreReporter } from '../store/store-reporter.js';
 import { DiscoveryWait } from './discovery-wait.js';
 import { NodeDisk } from './disk/node-disk.js';
 import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { MeshNode, type RunningMesh } from './mesh-node.js';
+import type { MirroredStore, CreateMirror } from '../../ports/mirrored-store.js';
 
 /** Longest time for which a peer that lacks writes delays a shutdown, in milliseconds. */
 const HAND_OVER_MS = 5_000;
@@ -30,7 +37,7 @@ const HAND_OVER_MS = 5_000;
 export class StoreLifecycle {
   private data: DataPlane | undefined;
   /** The store, if another system keeps the entries. */
-  private mirror: MirrorStore | undefined;
+  private mirror: MirroredStore | undefined;
   /** Time after which the store no longer waits for the first answer of discovery, in milliseconds. */
   private patienceMs = Infinity;
   private discoveryWait: DiscoveryWait | undefined;
@@ -38,6 +45,7 @@ export class StoreLifecycle {
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(CREATE_DATA_PLANE) private readonly createData: typeof createDataPlane,
+    @Inject(CREATE_MIRROR) private readonly createMirror: CreateMirror,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
     @Inject(MeshNode) private readonly node: MeshNode,
@@ -94,16 +102,8 @@ export class StoreLifecycle {
     const data = this.createData({ ...config, disk, ...(storeEngine === undefined && { time: this.clock }) });
     this.data = data;
     const engine = storeEngine && (await storeEngine.connectStore(options.cluster));
-    if (storeEngine && engine) {
-      this.mirror = new MirrorStore(
-        storeEngine.name,
-        engine,
-        options.store,
-        () => data.store.counters(),
-        this.clock,
-        bus.writes,
-      );
-    }
+    if (storeEngine && engine)
+      this.mirror = this.createMirror(storeEngine.name, engine, () => data.store.counters());
     const records = this.mirror && { engine: this.mirror, isShared: true };
     return {
       data,

@@ -1,14 +1,14 @@
 /** How a feature takes part in the life of its node. */
 import type { InjectionToken, Provider, Type } from '@nestjs/common';
-import type { NodeInfo } from '@nest-cluster/protocol';
-import type { Membership, Messaging, PlaneMachine } from '../../planes/index.js';
+import type { NodeInfo, Incarnation } from '@nest-cluster/protocol';
+import type { Membership, PlaneMachine, MessageBus } from '../../planes/index.js';
 import type { ControlPlaneListener } from '../../ports/control-plane.js';
 import type { LeadershipListener, LeadershipProvider } from '../../ports/leadership-provider.js';
 import type { ScheduleIndex } from '../../ports/schedule-index.js';
-import type { StoreEngine, StoreEngineEntry } from '../../ports/store-engine.js';
-import type { StoreProvider, StoreRevision } from '../../ports/store-provider.js';
+import type { StoreEngine } from '../../ports/store-engine.js';
+import type { StoreProvider } from '../../ports/store-provider.js';
 import type { ReadOptions } from '../options/resolve-options.js';
-import type { Refusals } from '../../planes/refusals.js';
+import type { ReservedStore } from '../../ports/mirrored-store.js';
 
 /** What one folder adds to `ClusterModule`. */
 export interface Feature {
@@ -18,25 +18,14 @@ export interface Feature {
   readonly offers?: readonly [own: InjectionToken, offered: Type];
 }
 
-/** Entries that features keep in the engine of the store, apart from those of the application. */
-export interface ReservedStore {
-  readonly reserved: {
-    subscribe(listener: (key: string, entry: StoreEngineEntry | undefined) => void): void;
-  };
-  readonly isReady: boolean;
-  /** The era of this node's copy, if the engine reports one. It changes whenever writes may have been lost. */
-  readonly era: string | undefined;
-  /** This node's copy has all changes up to this revision. Undefined while a list replaces the copy. */
-  readonly revision: number | undefined;
-  /** Throws unless this node may write now. */
-  checkWriter(): void;
-  /** `task` completes the warning "this node cannot". */
-  watchRefusals(task: string): Refusals;
-  catchUp(): Promise<void>;
-  /** The last change in this node's copy has this revision, and the copy lacks no earlier one. */
-  isAt(revision: number): boolean;
-  readReserved(key: string): Promise<StoreEngineEntry | undefined>;
-  writeReserved(key: string, bytes: Uint8Array | null, expected: StoreRevision): Promise<number>;
+/** Carries messages between the nodes. */
+export interface Messaging {
+  /** This node is in the cluster. */
+  readonly isMember: boolean;
+  /** Throws `CLUSTER_NOT_STARTED` while this node is not in the cluster. */
+  readonly bus: MessageBus;
+  /** Reports the leader and its token; undefined when none is known. */
+  leads?(leader: Incarnation | undefined, token: number): void;
 }
 
 /** What a node has while its backend is open. It outlives incarnations. */

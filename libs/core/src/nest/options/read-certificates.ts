@@ -3,11 +3,11 @@
  * error names the broken file. Its content may be a key, and is never shown.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import type { LinkSecurity } from '../../planes/index.js';
 import type { Setting } from '../../ports/setting-reader.js';
 import type { OptionReader } from './option-reader.js';
 import { decodeSetting, readSettingFile } from './setting-file.js';
 import { unquoted } from '../../ports/typed-value.js';
+import type { LinkSecurity } from '../../ports/transport.js';
 
 type Certificates = Omit<Extract<LinkSecurity, { kind: 'certificates' }>, 'kind'>;
 

@@ -3,13 +3,13 @@
  * certificates come from options, variables, or files named by variables.
  */
 import { ClusterError } from '@nest-cluster/protocol';
-import type { LinkSecurity } from '../../planes/index.js';
 import { stretch } from '../../ports/secret.js';
 import type { OptionReader } from './option-reader.js';
 import { readCertificates } from './read-certificates.js';
 import { decodeSetting, readSettingFile } from './setting-file.js';
 import { userKey } from './user-key.js';
 import { SECRET_BYTES_MIN, secretsIn, type Ambiguity, type SecretList } from './secret-list.js';
+import type { LinkSecurity } from '../../ports/transport.js';
 
 const SECRETS_MAX = 8;
 

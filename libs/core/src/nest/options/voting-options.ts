@@ -4,7 +4,6 @@ import type { ControlPlaneConfig } from '../../planes/index.js';
 import type { LeadershipProvider } from '../../ports/leadership-provider.js';
 import type { StrategyFacts } from './strategy-facts.js';
 import type { ClusterOptions } from './cluster-options.js';
-import type { OptionReader } from './option-reader.js';
 
 const VOTERS_MAX = 7;
 /** More voters fit neither into the lease of an engine, nor into each request for votes. With a larger `size`, the nodes are counted. */
@@ -33,19 +32,6 @@ interface VotingOptions extends Pick<
 > {
   readonly leadershipProvider: Pick<LeadershipProvider, 'listKeeper'> | undefined;
   readonly disk?: unknown;
-}
-
-export function checkVoting(
-  reader: OptionReader,
-  { size, sizeMin = 1, votersMax = Infinity }: VotingOptions,
-): void {
-  if (size !== undefined && sizeMin > size)
-    reader.problem(reader.at('sizeMin', 'CLUSTER_SIZE_MIN'), `at most size, ${size}`);
-  if (votersMax < (size ?? sizeMin))
-    reader.problem(
-      reader.at('votersMax', 'CLUSTER_VOTERS_MAX'),
-      `at least ${size === undefined ? 'sizeMin' : 'size'}, ${size ?? sizeMin}`,
-    );
 }
 
 /** Undefined if the voters are named or counted. */

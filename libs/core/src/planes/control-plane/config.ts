@@ -8,8 +8,7 @@ import type {
   NodeMachineConfig,
   NodeRole,
 } from '@nest-cluster/protocol';
-import type { Transport } from '../../ports/transport.js';
-import type { LinkSecurity } from '../../wire/index.js';
+import type { Transport, LinkSecurity, TransportFactory } from '../../ports/transport.js';
 import type { Runtime } from '../../ports/runtime.js';
 
 /** Configuration of a control plane. */
@@ -63,10 +62,3 @@ export interface ControlPlaneConfig {
   /** Replaces the clocks and timers of Node; only with `thread: 'main'`. */
   readonly runtime?: Runtime;
 }
-
-/** Creates the transport of a node from its name and listening address. */
-export type TransportFactory = (self: {
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
-}) => Transport;

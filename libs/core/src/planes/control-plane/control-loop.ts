@@ -19,11 +19,12 @@ import { runtimeOf, type Runtime } from '../../ports/runtime.js';
 import type { ControlPlaneConfig } from './config.js';
 import type { ReportPort } from './loop-messages.js';
 import { FailedDials } from './failed-dials.js';
-import { addressOf, drawIdentity, drawRandom } from './identity.js';
+import { addressOf, drawIdentity } from './identity.js';
 import type { LagWatch } from './lag-watch.js';
 import type { LeaseCell } from './lease-cell.js';
 import { NodeDriver, type DrivenMachine } from './node-driver.js';
 import { UpdateSender } from './update-sender.js';
+import { drawRandom } from '../../nest/node/incarnation-draws.js';
 
 /** Time for the kernel to send the last messages of a leaving node, in milliseconds. */
 const LEAVE_MS = 1_000;

@@ -1,23 +1,11 @@
 /** This node's identity (T1): its configured name, and a new random incarnation for every start. */
-import { createHash } from 'node:crypto';
-import {
-  onDirectory,
-  seededRandom,
-  type Address,
-  type Incarnation,
-  type NodeInfo,
-  type NodeName,
-  type Random,
-} from '@nest-cluster/protocol';
+import { onDirectory, type Address, type NodeInfo, type NodeName } from '@nest-cluster/protocol';
 import { contactPoint, parseContactPoint } from '../../ports/contact-point.js';
 import type { ControlPlaneConfig } from './config.js';
-import { INCARNATION_BYTES, VERSIONS } from '../../wire/index.js';
-import { runtimeOf, type Runtime } from '../../ports/runtime.js';
-
-/**
- * Candidates run in order of priority. A node that never leads must not delay the others (L6).
- */
-export const BEHIND_ALL = Number.MIN_SAFE_INTEGER;
+import { VERSIONS } from '../../wire/index.js';
+import { runtimeOf } from '../../ports/runtime.js';
+import { drawIncarnation } from '../../nest/node/incarnation-draws.js';
+import { BEHIND_ALL } from '../../ports/priority.js';
 
 /** Creates a new incarnation of a node that listens at `config.port`. */
 export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
@@ -33,19 +21,6 @@ export function drawIdentity(config: ControlPlaneConfig): NodeInfo {
     protocol: VERSIONS.max,
     ...(config.role === 'observer' && { role: config.role }),
   };
-}
-
-export function drawIncarnation(runtime: Pick<Runtime, 'id'>): Incarnation {
-  return drawBytes(runtime).toString('hex', 0, INCARNATION_BYTES) as Incarnation;
-}
-
-export function drawRandom(runtime: Runtime): Random {
-  return seededRandom(drawBytes(runtime).readUInt32BE());
-}
-
-/** Not from `random`: applications may seed or mock `Math.random`, and two nodes must never draw the same. */
-function drawBytes(runtime: Pick<Runtime, 'id'>): Buffer {
-  return createHash('sha256').update(runtime.id()).digest();
 }
 
 /** The advertised address. It has the port of the node, unless `advertise` contains another. */

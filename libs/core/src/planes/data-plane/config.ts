@@ -3,12 +3,11 @@ import type { ListOptions, RegisterOperation, RegisterOutcome, StoreOptions } fr
 import type { ResolveConflict } from '../../ports/store-provider.js';
 import type { AwaitedWrites } from '../bus/awaited-writes.js';
 import type { TopicHandlers } from '../bus/topic-handlers.js';
-import type { LinkSecurity } from '../../wire/index.js';
-import type { TransportFactory } from '../control-plane/config.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { StoreTime } from '../../ports/store-time.js';
 import type { DiskHandle } from '../disk/disk-handle.js';
 import type { PlaneMachine } from './plane-machine.js';
+import type { LinkSecurity, TransportFactory } from '../../ports/transport.js';
 
 export interface DataPlaneConfig {
   readonly name: string;

@@ -9,13 +9,13 @@ import {
 } from '@nest-cluster/protocol';
 import type { Transport } from '../../ports/transport.js';
 import { MessageBus } from '../bus/message-bus.js';
-import { drawRandom } from '../control-plane/identity.js';
 import { runtimeOf } from '../../ports/runtime.js';
 import type { DataPlaneConfig } from './config.js';
 import { Links, type LinksOwner } from './links.js';
 import type { MachineDriverOwner } from '../machine-driver.js';
 import { ReplicaDriver, type ReplicaNews } from './replica-driver.js';
 import { machineResolver } from './resolving.js';
+import { drawRandom } from '../../nest/node/incarnation-draws.js';
 
 export interface IncarnationContext {
   readonly self: NodeInfo;

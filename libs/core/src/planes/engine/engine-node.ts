@@ -14,12 +14,13 @@ import { inCleanContext } from '../../ports/clean-context.js';
 import type { ClusterView, ControlPlaneCounters, ControlPlaneListener } from '../../ports/control-plane.js';
 import type { LeaseServer } from '../../ports/lease-register.js';
 import { VERSIONS } from '../../wire/index.js';
-import type { Membership, Messaging } from '../backend.js';
+import type { Membership } from '../backend.js';
 import type { MessageBus } from '../bus/message-bus.js';
-import { drawIncarnation } from '../control-plane/identity.js';
 import type { AccessListener } from './engine-access.js';
 import { EngineIncarnation, type EngineConfig } from './engine-incarnation.js';
 import { fenceLeases } from './fence-driver.js';
+import { drawIncarnation } from '../../nest/node/incarnation-draws.js';
+import type { Messaging } from '../../nest/node/node-part.js';
 
 export type EngineIdentity = Pick<NodeInfo, 'name' | 'address' | 'priority' | 'role'>;
 

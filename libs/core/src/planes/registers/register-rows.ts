@@ -15,7 +15,7 @@ import {
 } from '@nest-cluster/protocol';
 import type { DiskBatch, DiskRow } from '../../ports/disk.js';
 import type { Runtime } from '../../ports/runtime.js';
-import { drawIncarnation } from '../control-plane/identity.js';
+import { drawIncarnation } from '../../nest/node/incarnation-draws.js';
 
 const FORMAT = 1;
 const HEAD = 'head';

@@ -23,7 +23,7 @@ import {
 import type { Runtime } from '../../ports/runtime.js';
 import { RegisterDriver, type RegisterNews } from './register-driver.js';
 import { surveySlots } from './slot-survey.js';
-import type { MachineLife, PlaneMachine } from '../data-plane/plane-machine.js';
+import type { MachineLife } from '../data-plane/plane-machine.js';
 import {
   callRegister,
   type Call,
@@ -33,6 +33,7 @@ import {
   type SlotQuestion,
   type SlotSurvey,
 } from '../backend.js';
+import type { EmbeddedRegisters } from '../../ports/embedded-registers.js';
 
 /** News about the registers as a whole. */
 type News = Exclude<
@@ -40,7 +41,7 @@ type News = Exclude<
   { readonly type: 'changed' | 'answered' | 'prepare' | 'holders' | 'compared' | 'copied' }
 >;
 
-export class Registers implements PlaneMachine, RegisterTable {
+export class Registers implements EmbeddedRegisters, RegisterTable {
   /** Called for each change on this node, by the first part of the key. */
   readonly listeners = new Map<string, RegisterListener>();
   readonly overloadCause =
@@ -94,7 +95,6 @@ export class Registers implements PlaneMachine, RegisterTable {
     return this.life !== undefined;
   }
 
-  /** The version of this node's copy; 0 without one. */
   get version(): number {
     return this.life?.machine.position?.version ?? 0;
   }
@@ -211,7 +211,6 @@ export class Registers implements PlaneMachine, RegisterTable {
     this.life?.driver.feed({ type: 'announceMove', key });
   }
 
-  /** The name of this node or of a linked one. */
   nameOf(node: Incarnation): string | undefined {
     return this.life?.machine.nameOf(node);
   }
@@ -231,7 +230,6 @@ export class Registers implements PlaneMachine, RegisterTable {
     return id;
   }
 
-  /** Compares a key of the store with other nodes (K6). Rejects only if the node stops. */
   compare(key: string, goal: ComparisonGoal, timeoutMs: number): Promise<Comparison> {
     const id = ++this.lastId;
     return new Promise((settle, stop) => {

@@ -2,10 +2,9 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import type { Address } from '@nest-cluster/protocol';
-import type { RejectReason } from '../../ports/transport.js';
+import type { RejectReason, LinkSecurity } from '../../ports/transport.js';
 import { encodeHandshake } from './hello.js';
 import { link, TestPeers, type TestPeer, type PeerOptions } from './peer.fixture.js';
-import type { LinkSecurity } from './security.js';
 import { until } from '../../ports/until.fixture.js';
 
 const peers = new TestPeers();

@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net';
 import type { Address } from '@nest-cluster/protocol';
 import { CA, NODE, OTHER_CA, STRANGER } from '../../ports/certificates.fixture.js';
 import { link, TestPeers, type TestPeer } from './peer.fixture.js';
-import type { LinkSecurity } from './security.js';
 import { until } from '../../ports/until.fixture.js';
+import type { LinkSecurity } from '../../ports/transport.js';
 
 const peers = new TestPeers();
 afterEach(() => peers.close());

@@ -16,21 +16,8 @@ import {
 import type { Socket } from 'node:net';
 import { ClusterError } from '@nest-cluster/protocol';
 import { deriveKey, keyId } from '../../ports/secret.js';
-import type { RejectReason } from '../../ports/transport.js';
+import type { RejectReason, LinkSecurity } from '../../ports/transport.js';
 import { tlsFault } from './tls-fault.js';
-
-/** How links are authenticated and encrypted (W1, W2). */
-export type LinkSecurity =
-  /** Secrets of the cluster. The first is offered first, all are accepted (W3). */
-  | { readonly kind: 'psk'; readonly secrets: readonly string[] }
-  /**
-   * PEM texts. Every holder of a certificate signed by `ca` is a node of the cluster, whatever name the
-   * certificate contains, because addresses of nodes change. So the authority must be the cluster's own,
-   * never a public one.
-   */
-  | { readonly kind: 'certificates'; readonly ca: string; readonly cert: string; readonly key: string }
-  /** Neither authentication nor encryption. */
-  | { readonly kind: 'plain' };
 
 /** Authenticates both ends of a link, for one node. */
 export interface Securer {

@@ -12,6 +12,7 @@ import type {
   Transport,
   TransportCounters,
   TransportListener,
+  LinkSecurity,
 } from '../../ports/transport.js';
 import { Aliases } from '../codecs/aliases.js';
 import { Dial } from './dial.js';
@@ -20,7 +21,7 @@ import { VERSIONS, type Versions } from '../versions.js';
 import { BACKLOG_BYTES_MAX, DIALS_MAX, FRAME_BYTES_MAX, HANDSHAKE_TIMEOUT_MS } from '../limits.js';
 import { Link, type ByteTotals, type LinkOptions } from './link.js';
 import { LinkTable } from './link-table.js';
-import { createSecurer, type LinkSecurity, type Securer } from './security.js';
+import { createSecurer, type Securer } from './security.js';
 import type { LinkContext } from './link-context.js';
 
 /** Settings of the links of one node. */

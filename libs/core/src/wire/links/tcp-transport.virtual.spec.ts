@@ -7,9 +7,8 @@ import { encodeHandshake } from './hello.js';
 import { Link } from './link.js';
 import { watchResources } from '../../ports/open-resources.fixture.js';
 import { TcpProxy } from './tcp-proxy.fixture.js';
-import type { LinkSecurity } from './security.js';
 import { createTcpTransport } from './tcp-transport.js';
-import { DRAINED_BYTES } from '../../ports/transport.js';
+import { DRAINED_BYTES, type LinkSecurity } from '../../ports/transport.js';
 import { until } from '../../ports/until.fixture.js';
 
 const open = watchResources();

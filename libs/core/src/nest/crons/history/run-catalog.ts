@@ -8,12 +8,12 @@ import { StoreValue } from '../../../planes/index.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import { Decisions } from '../../coordination/decisions.js';
 import { LocalNode } from '../../node/local-node.js';
-import type { ReservedStore } from '../../node/node-part.js';
 import { EngineRecords } from '../storing/engine-records.js';
 import { RegisterRecords, type RecordListener } from '../storing/record-store.js';
 import type { StoredRecord } from '../storing/keys-and-encoding.js';
 import type { MethodHistory } from './method-history.js';
 import { hashMethod } from './run-rows.js';
+import type { ReservedStore } from '../../../ports/mirrored-store.js';
 
 const SPACE = 'runs';
 const WRITERS_KEY = `${SPACE}:writers`;

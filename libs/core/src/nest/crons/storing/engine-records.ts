@@ -2,11 +2,10 @@
 import { STORE_DEFAULTS } from '@nest-cluster/protocol';
 import { isValue, StoreValue } from '../../../planes/index.js';
 import type { StoreEngineEntry } from '../../../ports/store-engine.js';
-import type { ReservedStore } from '../../node/node-part.js';
 import { isConditionFailure } from '../../store/conditional-store.js';
-import { RESERVED_PREFIX } from '../../store/engine/reserved-entries.js';
 import type { RecordListener, RecordStore, Written } from './record-store.js';
 import { encoded, RECORD_SPACES, type StoredRecord } from './keys-and-encoding.js';
+import { type ReservedStore, RESERVED_PREFIX } from '../../../ports/mirrored-store.js';
 
 /** The store leaves out entries with such a first line, so they are not in its keys, its events or its `clear()`. */
 const HEADER = '[null,"job",1]\n';

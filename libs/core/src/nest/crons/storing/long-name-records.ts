@@ -5,10 +5,10 @@ import { hash } from 'node:crypto';
 import type { CronRecord } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
 import { isRecord } from '../../../ports/unknown-value.js';
-import type { ReservedStore } from '../../node/node-part.js';
 import { EngineRecords, fitsInEngine } from './engine-records.js';
 import type { RecordListener, RecordStore, Written } from './record-store.js';
 import { decoded, RECORD_SPACES, type StoredRecord } from './keys-and-encoding.js';
+import type { ReservedStore } from '../../../ports/mirrored-store.js';
 
 const HASHED = 'long-cron';
 

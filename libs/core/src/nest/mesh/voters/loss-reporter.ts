@@ -1,13 +1,14 @@
-/** Reports lost decisions with an event and a warning, and remembers the last reports for operators (V5). */
+/** Reports decisions that are blocked or lost, and remembers the last losses for operators (V5). */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Conflict, Loss } from '@nest-cluster/protocol';
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue, Registers } from '../../../planes/index.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { ClusterEvents } from '../../events/cluster-events.js';
 import { OWN_EVENTS, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { DecisionsLostEvent, type LostDecision } from '../../coordination/decisions-lost-event.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
+import { TextLogger } from '../../text-logger.js';
 
 /** Duration of the warning after the last report, in milliseconds. */
 const WARNING_MS = 3_600_000;
@@ -44,7 +45,22 @@ export class LossReporter {
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
-  ) {}
+    @Inject(Registers) registers: Registers,
+  ) {
+    const logger = new TextLogger('Cluster');
+    registers.subscribe((news) => {
+      if (news.type === 'resumed') logger.log('conditional writes, locks and elections continue');
+      if (news.type !== 'blocked') return;
+      if (news.isBlocked)
+        warnings.raise(
+          'CLUSTER_DECISIONS_BLOCKED',
+          'conditional writes, locks, elections by name and scheduled jobs wait: a node that may have their latest state does not ' +
+            'respond. If it still runs, restore the connection to it. If it has ended, a node must run in its place; once one does, ' +
+            'the cluster continues by itself, or CLUSTER_MAJORITY_LOST names the remedy',
+        );
+      else warnings.clear('CLUSTER_DECISIONS_BLOCKED');
+    });
+  }
 
   report({ cause, conflicts }: Loss): void {
     const event = new DecisionsLostEvent(cause, conflicts.flatMap(describe), this.runtime.wall());

@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, voterIdAmong, type NodeName, type RegisterStatus } from '@nest-cluster/protocol';
-import { BEHIND_ALL, Registers, type VoterNews } from '../../../planes/index.js';
+import { Registers, type VoterNews } from '../../../planes/index.js';
 import type { ClusterView } from '../../../ports/control-plane.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
@@ -18,6 +18,7 @@ import { votersOf } from './voter-status.js';
 import { VoterWarnings } from './voter-warnings.js';
 import { MeshNode } from '../mesh-node.js';
 import { NO_VOTERS, type ClusterVoters, type Standing } from '../../coordination/standing.js';
+import { BEHIND_ALL } from '../../../ports/priority.js';
 
 /** A leader needs no other leader to leave the list, and its work continues meanwhile. Limit of its wait, in milliseconds. */
 const LEADER_LEAVES_MS = 1_000;

@@ -9,7 +9,6 @@ import { inBackground, type Runtime } from '../../../ports/runtime.js';
 import { Decisions } from '../../coordination/decisions.js';
 import { attempt } from '../../node/attempt.js';
 import { LocalNode } from '../../node/local-node.js';
-import type { ReservedStore } from '../../node/node-part.js';
 import { TextLogger } from '../../text-logger.js';
 import { RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
@@ -22,6 +21,7 @@ import {
   readScope,
   type ImportScope,
 } from './import-scope.js';
+import type { ReservedStore } from '../../../ports/mirrored-store.js';
 
 const CODE = 'CLUSTER_IMPORT_UNFINISHED';
 const MARKS_MAX = 16;

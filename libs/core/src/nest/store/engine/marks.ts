@@ -1,6 +1,6 @@
 /** Reserved entries that say something by their presence or their revision alone. */
-import type { ReservedStore } from '../../node/node-part.js';
 import { isConditionFailure } from '../conditional-store.js';
+import type { ReservedStore } from '../../../ports/mirrored-store.js';
 
 /** The store leaves out an entry with such a first line. */
 const MARK_BYTES = Buffer.from('[null,"mark",1]\n');
@@ -10,10 +10,7 @@ export async function addMark(store: ReservedStore, key: string): Promise<void> 
 }
 
 /** Resolves when this node's copy has a revision of the mark from after the call. */
-export async function renewMark(
-  store: ReservedStore & { catchUp(): Promise<void> },
-  key: string,
-): Promise<void> {
+export async function renewMark(store: ReservedStore, key: string): Promise<void> {
   const mark = await store.readReserved(key);
   await store.writeReserved(key, MARK_BYTES, mark?.revision ?? 'absent').catch((error: unknown) => {
     ignoreConflict(error);

@@ -21,10 +21,11 @@ import type { Mirror } from './mirror.js';
 import { MirrorCleaner } from './mirror-cleaner.js';
 import { findLosses } from './mirror-losses.js';
 import { CombinedRequests } from './combined-requests.js';
-import { isReserved, RESERVED_PREFIX, type ReservedEntries } from './reserved-entries.js';
+import { isReserved, type ReservedEntries } from './reserved-entries.js';
 import { Witness } from './witness.js';
 import { TextLogger } from '../../text-logger.js';
 import { inSlices } from '../../../ports/in-slices.js';
+import { RESERVED_PREFIX } from '../../../ports/mirrored-store.js';
 
 /** Delay after a failure, in milliseconds. Doubles with each further one. */
 const RETRY_MS = { min: 50, max: 2_000 };

@@ -5,9 +5,10 @@ import type { StoreEngine, StoreEngineEntry, StoreEngineHead } from '../../../po
 import type { StoreLoss } from '../../../ports/store-provider.js';
 import { UnreadableValue, type MirroredEntry } from './entry-record.js';
 import { isSame, mayHaveExpired, type Mirror } from './mirror.js';
-import { isReserved, RESERVED_PREFIX, type ReservedEntries } from './reserved-entries.js';
+import { isReserved, type ReservedEntries } from './reserved-entries.js';
 import { isTicket } from './update-turns.js';
 import { isWitness, type Witness } from './witness.js';
+import { RESERVED_PREFIX } from '../../../ports/mirrored-store.js';
 
 export interface Listed {
   readonly entries: ReadonlyMap<string, MirroredEntry>;

@@ -36,10 +36,11 @@ import type { RequestedWrite } from './engine-write.js';
 import { MirrorFeed } from './mirror-feed.js';
 import { Mirror } from './mirror.js';
 import { Refusals } from '../../../planes/refusals.js';
-import { isReserved, RESERVED_PREFIX, ReservedEntries } from './reserved-entries.js';
+import { isReserved, ReservedEntries } from './reserved-entries.js';
 import { UpdateTurns } from './update-turns.js';
 import { TextLogger } from '../../text-logger.js';
 import { inBatches, inSlices } from '../../../ports/in-slices.js';
+import { RESERVED_PREFIX, type MirroredStore } from '../../../ports/mirrored-store.js';
 
 /** Number of keys that `clear` deletes at the same time: a whole batch, if that leaves most of `writesMax` to other calls. */
 const CLEARED_AT_ONCE = { min: 64, max: 256 };
@@ -57,7 +58,7 @@ interface Running {
   readonly engine: StoreEngine;
 }
 
-export class MirrorStore implements StoreProvider {
+export class MirrorStore implements MirroredStore {
   readonly reserved = new ReservedEntries();
   readonly reportsEachChange = true;
   isReady = false;
@@ -116,7 +117,6 @@ export class MirrorStore implements StoreProvider {
     return error === undefined ? undefined : `the store in ${this.name} cannot be read: ${messageOf(error)}`;
   }
 
-  /** Starts to copy the entries for this incarnation of the node. */
   start(self: NodeInfo, listener: StoreProviderListener): void {
     void this.stop();
     const mirror = new Mirror(

@@ -1,7 +1,6 @@
 /** Entries that nest-cluster keeps in an engine for itself. They share the feed of the store, and never reach its copy. */
 import type { StoreEngineChange, StoreEngineEntry } from '../../../ports/store-engine.js';
-
-export const RESERVED_PREFIX = 'nest-cluster:reserved:';
+import { RESERVED_PREFIX } from '../../../ports/mirrored-store.js';
 
 /** Gets keys without the prefix. */
 export type ReservedListener = (key: string, entry: StoreEngineEntry | undefined) => void;

@@ -8,7 +8,8 @@ import { hash } from 'node:crypto';
 import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
 import type { StoreEngineEntry } from '../../../ports/store-engine.js';
 import type { StoreRevision } from '../../../ports/store-provider.js';
-import { RESERVED_PREFIX, type ReservedEntries } from './reserved-entries.js';
+import type { ReservedEntries } from './reserved-entries.js';
+import { RESERVED_PREFIX } from '../../../ports/mirrored-store.js';
 
 const PREFIX = 'turn:';
 /** Time after which the first ticket counts as abandoned, in milliseconds. */

@@ -4,7 +4,8 @@
  */
 import type { Runtime } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineChange, StoreEngineEntry } from '../../../ports/store-engine.js';
-import { RESERVED_PREFIX, type ReservedEntries } from './reserved-entries.js';
+import type { ReservedEntries } from './reserved-entries.js';
+import { RESERVED_PREFIX } from '../../../ports/mirrored-store.js';
 
 const PREFIX = `${RESERVED_PREFIX}witness:`;
 /** Number of keys that all nodes share. A new node takes the one that was not written for the longest time. */

@@ -5,8 +5,8 @@ import { isValue, StoreValue } from '../../../planes/index.js';
 import type { EngineRecords, EngineRecordWrite } from '../../../ports/engine-records.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { CurrentEntry } from '../../../ports/store-provider.js';
-import type { StoreEngineRequests } from '../engine/engine-requests.js';
 import type { Refusals } from '../../../planes/refusals.js';
+import type { EngineRequests } from '../../../ports/mirrored-store.js';
 
 /** A request reads its session and saves it a moment later. The records of so many bytes are remembered, to save a second read. */
 const SEEN_BYTES_MAX = 4 * 1_024 * 1_024;
@@ -31,7 +31,7 @@ export class RecordTable {
 
   constructor(
     private readonly engine: EngineRecords,
-    private readonly requests: StoreEngineRequests,
+    private readonly requests: EngineRequests,
     private readonly refusals: Refusals,
     private readonly runtime: Runtime,
   ) {}

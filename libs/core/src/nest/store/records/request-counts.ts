@@ -12,8 +12,8 @@ import { LocalNode } from '../../node/local-node.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { RESOLVED_OPTIONS, STORE_RUNTIME } from '../../tokens.js';
 import { renewMark } from '../engine/marks.js';
-import type { MirrorStore } from '../engine/mirror-store.js';
 import { StoreBudget } from '../store-budget.js';
+import type { MirroredStore } from '../../../ports/mirrored-store.js';
 
 /** Each `clear()` renews this mark. A message could be lost, and a node would then keep refusing the clients whose blocks it knows. */
 const CLEAR_MARK = 'counts-cleared';
@@ -27,7 +27,7 @@ export class RequestCounts {
   /** Changes with each `clear()` of any node. */
   lastClear = 0;
   private opened:
-    | { readonly engine: EngineCounts; readonly store: MirrorStore; readonly timeouts: RequestTimeouts }
+    | { readonly engine: EngineCounts; readonly store: MirroredStore; readonly timeouts: RequestTimeouts }
     | undefined;
   private isForbidden = false;
   /** The last measurement, and what all nodes may have added since. A flood reaches all of them alike. */
@@ -55,7 +55,7 @@ export class RequestCounts {
     return this.opened !== undefined && !this.isForbidden && this.options.role !== 'observer';
   }
 
-  open(engine: EngineCounts, store: MirrorStore): void {
+  open(engine: EngineCounts, store: MirroredStore): void {
     const { writeTimeoutMs } = this.options.store;
     const timeouts = new RequestTimeouts(writeTimeoutMs, store.name, inBackground(this.runtime));
     this.opened = { engine, store, timeouts };

@@ -17,12 +17,12 @@ import { TextLogger } from '../../text-logger.js';
 import { RESOLVED_OPTIONS, STORE_RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { conditionFailed } from '../conditional-store.js';
-import { StoreEngineRequests } from '../engine/engine-requests.js';
 import type { Refusals } from '../../../planes/refusals.js';
 import { StoreBudget } from '../store-budget.js';
 import { UNCHANGED, Updates } from '../updates.js';
 import { RecordRoom } from './record-room.js';
 import { entryOf, RecordTable, sizeOf, type StoredRecord } from './record-table.js';
+import type { EngineRequests } from '../../../ports/mirrored-store.js';
 
 /** Interval in which a node asks again for a missing permission, or deletes expired records, in milliseconds. */
 const REVIEW_MS = 60_000;
@@ -30,7 +30,7 @@ const LISTED_AT_ONCE = 128;
 
 interface Opened {
   readonly engine: EngineRecords;
-  readonly requests: StoreEngineRequests;
+  readonly requests: EngineRequests;
   readonly table: RecordTable;
 }
 
@@ -96,8 +96,7 @@ export class SessionRecords {
     return this.opened;
   }
 
-  open(system: string, engine: EngineRecords, refusals: Refusals): void {
-    const requests = new StoreEngineRequests(system, this.options.store, this.runtime);
+  open(engine: EngineRecords, requests: EngineRequests, refusals: Refusals): void {
     this.opened = { engine, requests, table: new RecordTable(engine, requests, refusals, this.runtime) };
     this.budget.limits.announceRecords(true);
     this.noteOpen();

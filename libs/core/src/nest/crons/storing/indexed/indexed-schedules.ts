@@ -9,7 +9,6 @@ import type { ClusterBus } from '../../../bus/cluster-bus.js';
 import type { Cluster } from '../../../cluster.js';
 import { ClusterClock } from '../../../coordination/cluster-clock.js';
 import { LocalNode } from '../../../node/local-node.js';
-import type { ReservedStore } from '../../../node/node-part.js';
 import { signOfProduction } from '../../../options/production.js';
 import type { ResolvedOptions } from '../../../options/resolve-options.js';
 import { TextLogger } from '../../../text-logger.js';
@@ -38,6 +37,7 @@ import { noTransactions, TransactionCalls, type TransactionStep } from './transa
 import { WakeUps } from './wake-ups.js';
 import { HORIZON_MS, type Demand } from './window/demand.js';
 import { ScheduleWindow } from './window/schedule-window.js';
+import type { ReservedStore } from '../../../../ports/mirrored-store.js';
 
 /** The regular tasks, each with its words in a warning and its interval in seconds. */
 const TASKS = {

@@ -4,9 +4,9 @@
  * still add such a row.
  */
 import type { DueQuery } from '../../../../ports/schedule-index.js';
-import type { ReservedStore } from '../../../node/node-part.js';
 import { bytesOfValue } from '../engine-records.js';
 import { encoded } from '../keys-and-encoding.js';
+import type { ReservedStore } from '../../../../ports/mirrored-store.js';
 
 const MARK_PREFIX = 'large-data:';
 /** Most rows of such handlers in one batch. */

@@ -24,7 +24,6 @@ import {
   type IndexedSchedule,
   type ScheduleRow,
 } from '../../../../ports/schedule-index.js';
-import type { ReservedStore } from '../../../node/node-part.js';
 import { isConditionFailure } from '../../../store/conditional-store.js';
 import { bytesOfValue, valueOfBytes } from '../engine-records.js';
 import type { RecordListener, RecordStore, WritePurpose, Written } from '../record-store.js';
@@ -40,6 +39,7 @@ import {
 import { readFormerInstants, readInstants } from '../../timing/recurrence.js';
 import { BATCH_MAX, type IndexRequests } from './index-requests.js';
 import { rowOf, storedOf, unreadableRow } from './rows.js';
+import type { ReservedStore } from '../../../../ports/mirrored-store.js';
 
 const MARKER_KEY = 'index:schedules';
 /** Releases up to 0.8.0 store this entry with the marker. It looks like a schedule, but is none. */
