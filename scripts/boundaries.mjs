@@ -70,6 +70,7 @@ const CORE_ROOMS = {
 
 /** The folders and files of `core/src/nest`. Each imports only those before it, also for types. Other files come first. */
 const NEST_ORDER = [
+  'host',
   'tracing',
   'lease-register',
   'options',

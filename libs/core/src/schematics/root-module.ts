@@ -1,15 +1,9 @@
 /** Follows the imports of `main.ts` to the root module, and edits its metadata. */
-import { createRequire } from 'node:module';
-import { dirname, join, posix } from 'node:path';
+import { posix } from 'node:path';
 import type { Report, Tree } from './application.js';
 import { keepingLineEnds, withImport, withoutComments } from './edits.js';
 import type { Project, Sources } from './project.js';
-
-type Metadata = 'imports' | 'controllers' | 'providers';
-/** The editor of `@Module()` in `@nestjs/schematics`. */
-type MetadataManager = new (content: string) => {
-  insert(metadata: Metadata, symbol: string): string | undefined;
-};
+import { loadEditor, type Metadata } from '../nest/host/module-editor.js';
 
 const CREATION = /\bNestFactory\s*\.create\w*\s*(?:<[^()]*>)?\(\s*(?:await\s+)?(\w+)/u;
 
@@ -57,13 +51,6 @@ function findRootModule(project: Project): Declaration | undefined {
 
 function declarationOf(className: string): RegExp {
   return new RegExp(`\\bclass ${className}\\b`, 'u');
-}
-
-/** A project in JavaScript lacks the package, but the CLI that runs this schematic has it. */
-function loadEditor(): MetadataManager {
-  const load = createRequire(join(process.cwd(), 'package.json'));
-  const path = load.resolve('@nestjs/schematics', { paths: [process.cwd(), dirname(process.argv[1] ?? '')] });
-  return (load(path) as { MetadataManager: MetadataManager }).MetadataManager;
 }
 
 export class RootModule {

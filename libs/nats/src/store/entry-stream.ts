@@ -4,7 +4,6 @@
  *
  * A deleted entry is a message that expires. Nodes that were disconnected for longer list all entries again.
  */
-import { createInbox, type NatsConnection } from '@nats-io/transport-node';
 import { isRecord } from '@nest-cluster/core/engine';
 import type { NatsSettings } from '../settings.js';
 import type { Answer, NatsClient } from '../stream/nats-client.js';
@@ -13,6 +12,7 @@ import { ReadyStream } from '../stream/ready-stream.js';
 import { STORED, type StreamConfig } from '../stream/stream-setup.js';
 import type { StreamStorage } from '../stream/stream-storage.js';
 import { EntryConsumer } from './entry-consumer.js';
+import { inboxOf } from '../host/inbox.js';
 
 const STREAM = 'nest-cluster-store';
 const CONFIG: Omit<StreamConfig, 'initial'> = {
@@ -133,13 +133,6 @@ export class EntryStream {
   private api(action: string, body: string, rest = ''): Promise<Answer> {
     return this.stream.use(() => this.client.request(`${this.client.api}.${action}.${STREAM}${rest}`, body));
   }
-}
-
-/** The connection may have a prefix of its own, because its user may subscribe to nothing else. */
-function inboxOf(connection: NatsConnection): string {
-  const options: unknown = Reflect.get(connection, 'options');
-  const prefix = isRecord(options) ? options['inboxPrefix'] : undefined;
-  return createInbox(typeof prefix === 'string' ? prefix : undefined);
 }
 
 /** The server that decides about a stream or consumer. Undefined for a consumer if there is only one server. */

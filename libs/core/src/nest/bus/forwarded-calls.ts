@@ -9,7 +9,6 @@ import {
   namerOf,
   otherwiseOf,
   type ForwardSubscription,
-  originOf,
 } from '../leadership/leader-only.rules.js';
 import { followLeadership } from '../leadership/deputy-leadership.js';
 import type { Leadership } from '../leadership/leadership.js';
@@ -22,10 +21,11 @@ import type { ApplicationFilters } from '../http/application-filters.js';
 import { CallCodec, type Encoded, type Instance, type Receiver } from './call-codec.js';
 import { listParameterClasses } from './declared-classes.js';
 import { decodeError, encodeError, type Thrown } from './forwarded-errors.js';
-import { declarationOf, metadataOf } from '../methods.js';
+import { declarationOf } from '../methods.js';
 import { traceparent } from '../tracing/traced.js';
 import { keepOnlyWork } from '../leadership/current-work.js';
 import { TextLogger } from '../text-logger.js';
+import { originOf, listParameterKinds, sendsEvents } from '../host/handler-metadata.js';
 
 const TIMEOUT_MS = 30_000;
 /** Calls of a method do not wait for each other. */
@@ -175,12 +175,10 @@ export function forward(
 }
 
 function findBoundDecorator(method: object): string | undefined {
-  if (metadataOf(method, '__sse__')) return '@Sse()';
+  if (sendsEvents(method)) return '@Sse()';
   const { prototype, name } = declarationOf(method) ?? {};
-  const parameters: unknown =
-    prototype && Reflect.getMetadata('__routeArguments__', prototype.constructor, name as string);
-  const kinds = Object.keys(isObject(parameters) ? parameters : {}).map((key) => key.split(':')[0]);
-  return BOUND_PARAMETERS[originOf(method)]?.find((_, kind) => kinds.includes(String(kind)));
+  const kinds = prototype && listParameterKinds(prototype, name as string);
+  return BOUND_PARAMETERS[originOf(method)]?.find((_, kind) => kinds?.includes(kind));
 }
 
 function invalid(problem: string): ClusterError {

@@ -10,7 +10,7 @@ import { runShared } from '../call-origin.js';
 import { HandlerExplorer, type HandlerEnds, type HandlerTarget } from '../events/handler.explorer.js';
 import { ApplicationFilters } from '../http/application-filters.js';
 import type { Leadership } from '../leadership/leadership.js';
-import { callMethod, declarationOf, metadataOf, peekProperty, prototypeOf } from '../methods.js';
+import { callMethod, declarationOf } from '../methods.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_BUS, OWN_LEADERSHIP } from '../tokens.js';
 import { checkTopic } from './arguments.js';
@@ -22,6 +22,8 @@ import { listParameterClasses } from './declared-classes.js';
 import { EventListeners, type ListenerOptions } from './event-listeners.js';
 import { topicHandler } from './topic-handler.js';
 import { tracedCall } from './traced-message.js';
+import { listLocalEvents } from '../host/handler-metadata.js';
+import { findLocalEmitter } from '../host/event-loader.js';
 
 /** As with `emit()`, a call does not wait for the one before. */
 const CONCURRENCY = 10_000;
@@ -67,10 +69,9 @@ export class SharedEvents {
     bus.node.register('shared events', { event: ({ type }) => type === 'nodeUp' && this.reportStarts() });
   }
 
-  /** An application may have further emitters, which `@OnEvent()` does not listen to. */
   private findEmitter(instance: object): void {
-    const emitter = 'loadEventListeners' in prototypeOf(instance) && peekProperty(instance, 'eventEmitter');
-    if (!isObject(emitter) || !('emitAsync' in prototypeOf(emitter))) return;
+    const emitter = findLocalEmitter(instance);
+    if (emitter === undefined) return;
     const tap = new EmitterTap(emitter as Emitter, (pattern, args) => this.sendEvent(pattern, args));
     this.taps.push(tap);
     tap.watchPatterns([...this.patterns.keys()]);
@@ -99,7 +100,7 @@ export class SharedEvents {
   }
 
   private readSubscriptions(label: string, method: object): EventSubscription[] {
-    const subscriptions = [metadataOf(method, 'EVENT_LISTENER_METADATA') ?? []].flat() as EventSubscription[];
+    const subscriptions = listLocalEvents(method) as EventSubscription[];
     if (subscriptions.length === 0) throw invalid(`${label} has @OnEveryNode(), but no @OnEvent(); add that`);
     if (subscriptions.flatMap(({ event }) => event).some((part) => typeof part === 'symbol'))
       throw invalid(`${label} listens to a symbol, which no other node knows; name the event by a string`);

@@ -5,17 +5,12 @@ import { Subject } from 'rxjs';
 import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
-import {
-  electionNameOf,
-  hasSubscription,
-  isLeaderOnly,
-  isNestTimer,
-  namerOf,
-} from '../leadership/leader-only.rules.js';
+import { electionNameOf, hasSubscription, isLeaderOnly, namerOf } from '../leadership/leader-only.rules.js';
 import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import { RUNTIME } from '../tokens.js';
+import { isNestTimer } from '../host/handler-metadata.js';
 
 /** The entry which says that a node announces its offers. Nodes of 0.8.0 write null, and later ones true. */
 const KNOWN = '';

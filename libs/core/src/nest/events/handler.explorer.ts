@@ -19,21 +19,14 @@ import {
   type HandlerKinds,
 } from './handler.decorators.js';
 import { keyMatcher } from '../key-pattern.js';
-import {
-  callMethod,
-  classNameOf,
-  methodsOf,
-  peekProperty,
-  prototypeOf,
-  declarationOf,
-  metadataOf,
-} from '../methods.js';
+import { callMethod, classNameOf, methodsOf, peekProperty, prototypeOf, declarationOf } from '../methods.js';
 import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { TextLogger } from '../text-logger.js';
 import { watchFactory, watchLazyModules, type InstanceWrapper } from './late-providers.js';
 import { explainScope, findDurable, findResolver } from './scoped-classes.js';
+import { listHiddenDecorators } from '../host/handler-metadata.js';
 
 /** A decorated method, and its object. */
 export interface HandlerTarget {
@@ -86,16 +79,6 @@ export interface Inspector {
   /** Each handler, before it is connected. An error keeps it from that. */
   handler?(method: object, label: string): void;
 }
-
-/** Nest looks for this metadata only on the outermost function of a method. */
-const NEST_HANDLERS = {
-  SCHEDULER_TYPE: '@Cron(), @Interval() or @Timeout()',
-  EVENT_LISTENER_METADATA: '@OnEvent()',
-  path: 'route decorator',
-  'graphql:resolver_type': 'GraphQL decorator',
-  'websockets:message_mapping': '@SubscribeMessage()',
-  'microservices:handler_type': '@MessagePattern() or @EventPattern()',
-};
 
 const ENDS_WITH_SERVERS: ReadonlySet<string> = new Set([
   'storeWritten',
@@ -320,11 +303,10 @@ export class HandlerExplorer implements HandlerInstances {
       this.logger.error(
         `${label} is never called, because a decorator or a property has replaced it by something that is not a function; remove that decorator, or rename the property`,
       );
-    for (const [key, decorator] of Object.entries(NEST_HANDLERS))
-      if (!Reflect.hasMetadata(key, method) && metadataOf(method, key) !== undefined)
-        this.logger.error(
-          `Nest never calls ${label}, because another decorator hides its ${decorator}; move that to the top`,
-        );
+    for (const decorator of listHiddenDecorators(method))
+      this.logger.error(
+        `Nest never calls ${label}, because another decorator hides its ${decorator}; move that to the top`,
+      );
   }
 
   private subscribe({ owner, label, subscription, handle, target }: Handler): void {

@@ -4,6 +4,7 @@
  */
 import { Server } from 'node:net';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
+import { returnsToPrimary } from '../host/node-servers.js';
 
 /** Time that an accepted connection gets for its handshake and its first request, in milliseconds. */
 const FIRST_REQUEST_MS = 250;
@@ -45,15 +46,4 @@ export class NewConnections {
     for (const [server, limit] of this.limits) server.maxConnections = limit;
     this.limits.clear();
   }
-}
-
-/** A server with a socket of its own, as on Windows, would close a connection beyond its limit. */
-function returnsToPrimary(server: Server): boolean {
-  const handle: unknown = Reflect.get(server, '_handle');
-  return (
-    typeof handle === 'object' &&
-    handle !== null &&
-    !('fd' in handle) &&
-    Reflect.get(server, 'dropMaxConnection') !== true
-  );
 }

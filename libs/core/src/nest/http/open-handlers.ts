@@ -2,27 +2,27 @@
  * Lets the handlers of gateways and microservices finish before the application's modules are destroyed (N2). A global interceptor
  * would miss hybrid applications and `handleDisconnect`, so this class wraps the functions that Nest gives to adapters and servers.
  */
-import { Inject, Injectable, type OnModuleInit, type WebSocketAdapter } from '@nestjs/common';
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { ApplicationConfig, ModulesContainer } from '@nestjs/core';
 import { TransientSet } from '@nest-cluster/protocol';
 import { defer, finalize, isObservable, tap, type Observable } from 'rxjs';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
-import { isObject, isPromiseLike } from '../../ports/unknown-value.js';
+import { isPromiseLike } from '../../ports/unknown-value.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { LocalNode } from '../node/local-node.js';
 import { waitForOpen, STREAM_SHARE } from '../node/open-work.js';
 import { TextLogger } from '../text-logger.js';
 import { RUNTIME, RESOLVED_OPTIONS } from '../tokens.js';
-
-type Handler = (...args: never[]) => unknown;
+import {
+  wrapGateways,
+  wrapMicroservices,
+  type Handler,
+  type WrapHandler,
+} from '../host/transport-handlers.js';
 
 interface Work {
   /** Its Observable has emitted a value. */
   isStream: boolean;
-}
-
-interface RpcServer {
-  addHandler?(pattern: unknown, handler: Handler, ...rest: unknown[]): void;
 }
 
 /** Time for an application with a microservice to begin its hooks, in milliseconds. */
@@ -36,7 +36,7 @@ export class OpenHandlers implements OnModuleInit {
 
   constructor(
     @Inject(ApplicationConfig) config: ApplicationConfig,
-    @Inject(ModulesContainer) private readonly modules: ModulesContainer,
+    @Inject(ModulesContainer) modules: ModulesContainer,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(LocalNode) node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
@@ -55,15 +55,9 @@ export class OpenHandlers implements OnModuleInit {
       settle: wait,
       finish: wait,
     });
-    // Nest or the application sets the adapter after the gateways are created, and before they are connected.
-    const setAdapter = config.setIoAdapter.bind(config);
-    config.setIoAdapter = (adapter) => {
-      this.watchGateways(adapter);
-      setAdapter(adapter);
-    };
-    // Early versions of Nest 11 have no registry.
-    modules.getRpcTargetRegistry?.<RpcServer>().subscribe((server) => {
-      this.watchServer(server);
+    const track: WrapHandler = (handler) => this.track(handler);
+    wrapGateways(config, modules, track);
+    wrapMicroservices(modules, track, () => {
       if (node.state === 'new') this.remindOfInit();
     });
   }
@@ -78,30 +72,6 @@ export class OpenHandlers implements OnModuleInit {
         'this node has not joined its cluster, because Nest has run no hooks; call app.init() or app.listen(), also after startAllMicroservices()',
       ),
     );
-  }
-
-  private watchServer(server: RpcServer): void {
-    const add = server.addHandler?.bind(server);
-    if (add) server.addHandler = (pattern, handler, ...rest) => add(pattern, this.track(handler), ...rest);
-  }
-
-  private watchGateways(adapter: WebSocketAdapter<unknown, unknown>): void {
-    const bind = adapter.bindMessageHandlers.bind(adapter);
-    adapter.bindMessageHandlers = (client, handlers, transform): unknown =>
-      bind(
-        client,
-        handlers.map((handler) => ({ ...handler, callback: this.track(handler.callback) })),
-        transform,
-      );
-    for (const { providers } of this.modules.values())
-      for (const { metatype, instance } of providers.values()) {
-        if (!metatype || !isObject(instance) || !Reflect.hasMetadata('websockets:is_gateway', metatype))
-          continue;
-        for (const name of ['handleConnection', 'handleDisconnect']) {
-          const hook: unknown = Reflect.get(instance, name);
-          if (typeof hook === 'function') Reflect.set(instance, name, this.track(hook as Handler));
-        }
-      }
   }
 
   /** It returns a proxy, because Nest keeps properties on its handlers. */

@@ -12,6 +12,7 @@ import { waitForOpen } from '../node/open-work.js';
 import { RUNTIME, RESOLVED_OPTIONS } from '../tokens.js';
 import { TextLogger } from '../text-logger.js';
 import { NewConnections } from './new-connections.js';
+import { headOf } from '../host/node-servers.js';
 
 /** Interval at which streams are looked for while Nest closes its server, in milliseconds. */
 const SWEEP_MS = 100;
@@ -130,13 +131,4 @@ function endsByItself(response: ServerResponse): boolean {
 function isEventStream(response: ServerResponse): boolean {
   if (!response.headersSent) return response.req.headers.accept === 'text/event-stream';
   return /^content-type: *(text\/event-stream|multipart\/x-mixed-replace)/im.test(headOf(response));
-}
-
-/** With HTTP/1, `getHeaders()` may lack the headers that were passed to `writeHead()`. */
-function headOf(response: ServerResponse): string {
-  const sent: unknown = Reflect.get(response, '_header');
-  if (typeof sent === 'string') return sent;
-  return Object.entries(response.getHeaders())
-    .map(([name, value]) => `${name}: ${String(value)}`)
-    .join('\n');
 }

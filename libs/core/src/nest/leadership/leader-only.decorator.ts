@@ -15,13 +15,11 @@ import { Leadership, type LeaderAttempt } from './leadership.js';
 import {
   findLead,
   hasSubscription,
-  isLocalListener,
   isTriggered,
   leads,
   markLeaderOnly,
   namerOf,
   type ElectionNamer,
-  originOf,
   otherwiseOf,
   refusesAnyway,
   type LeaderOnlyOptions,
@@ -31,10 +29,11 @@ import { notLeader } from './not-leader.js';
 import { TextLogger } from '../text-logger.js';
 import { handles } from '../events/handler.decorators.js';
 import { flagOption, invalidOption } from '../options/call-options.js';
-import { classNameOf, copyIdentity, declareMethod, metadataOf, prototypeOf } from '../methods.js';
+import { classNameOf, copyIdentity, declareMethod, prototypeOf } from '../methods.js';
 import { InstanceMap } from '../instance-map.js';
 import { currentWork, noteSignalUse } from './current-work.js';
 import type { WithDurations } from '../../ports/duration-options.js';
+import { isLocalListener, originOf, listParameterKinds, sendsEvents } from '../host/handler-metadata.js';
 
 const LEADERSHIP = Symbol('the leadership of the application that an instance belongs to');
 
@@ -141,7 +140,7 @@ function declaredArguments(prototype: object, key: string | symbol, method: Meth
   const original: unknown = Reflect.get(prototype, key);
   const length = Math.max(method.length, typeof original === 'function' ? original.length : 0);
   return () => {
-    if (Reflect.hasMetadata('__routeArguments__', prototype.constructor, key)) return Infinity;
+    if (listParameterKinds(prototype, key)) return Infinity;
     const types: unknown = Reflect.getMetadata('design:paramtypes', prototype, key);
     return Array.isArray(types) ? types.length : length;
   };
@@ -191,7 +190,7 @@ function guard(
           forwarder && leadership ? forwarder.runHere(args, leadership) : method.apply(this, args)
       : (): unknown => method.apply(this, args);
     // A handover does not wait for server-sent events, which have no end.
-    const hasClient = forward !== undefined || (origin !== 'code' && !metadataOf(guarded, '__sse__'));
+    const hasClient = forward !== undefined || (origin !== 'code' && !sendsEvents(guarded));
     const isPlain = origin === 'code' && given.every((each) => each === undefined);
     const requests = findRunRequests(this);
     const attempt = attemptUnder(leadership, hasClient, () => {

@@ -4,7 +4,8 @@ import { HandlerExplorer } from '../events/handler.explorer.js';
 import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { bindLeadership } from './leader-only.decorator.js';
-import { electionOf, hasSubscription, isLeaderOnly, isNestTimer, needsLeader } from './leader-only.rules.js';
+import { electionOf, hasSubscription, isLeaderOnly, needsLeader } from './leader-only.rules.js';
+import { isNestTimer } from '../host/handler-metadata.js';
 
 @Injectable()
 export class LeaderOnlyExplorer {

@@ -5,15 +5,9 @@
 import { Inject, Injectable, Optional, type CanActivate, type ExecutionContext } from '@nestjs/common';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { Leadership } from './leadership.js';
-import {
-  findLead,
-  hasSubscription,
-  leads,
-  originOf,
-  otherwiseOf,
-  refusesAnyway,
-} from './leader-only.rules.js';
+import { findLead, hasSubscription, leads, otherwiseOf, refusesAnyway } from './leader-only.rules.js';
 import { notLeader } from './not-leader.js';
+import { originOf } from '../host/handler-metadata.js';
 
 const REQUESTS: readonly string[] = ['http', 'graphql', 'rpc', 'ws'];
 

@@ -9,9 +9,10 @@ import { followLeadership } from './deputy-leadership.js';
 import { Leadership } from './leadership.js';
 import { subscriptionsOf } from '../events/handler.decorators.js';
 import { choiceOption, noteUnknown } from '../options/call-options.js';
-import { markOf, metadataOf, type Declaration } from '../methods.js';
+import { markOf, type Declaration } from '../methods.js';
 import type { InstanceMap } from '../instance-map.js';
 import type { Duration, WithDurations } from '../../ports/duration-options.js';
+import { isNestTimer } from '../host/handler-metadata.js';
 
 /** Options of `@LeaderOnly()`. */
 export interface LeaderOnlyOptions {
@@ -67,9 +68,6 @@ declare module '../events/handler.decorators.js' {
 }
 
 const LEADER_ONLY = 'nest-cluster:leader-only';
-
-/** Value of `microservices:handler_type` for `@MessagePattern`. `@EventPattern` has another one. */
-const MESSAGE_HANDLER = 1;
 
 const ELECTION = 'nest-cluster:election';
 
@@ -153,16 +151,6 @@ export function otherwiseOf(method: object): LeaderOnlyOptions['otherwise'] {
   return asked === 'skip' || asked === 'throw' ? asked : undefined;
 }
 
-/** True for `@Cron()`, `@Interval()` and `@Timeout()`. */
-export function isNestTimer(method: object): boolean {
-  return metadataOf(method, 'SCHEDULER_TYPE') !== undefined;
-}
-
-/** True for `@OnEvent()`. */
-export function isLocalListener(method: object): boolean {
-  return metadataOf(method, 'EVENT_LISTENER_METADATA') !== undefined;
-}
-
 export function hasSubscription(method: object, kind: string): boolean {
   return subscriptionsOf(method).some(({ type }) => type === kind);
 }
@@ -191,16 +179,6 @@ export function mayWork(election: Leadership): boolean {
 /** On these transports an empty response would look like success. */
 export function refusesAnyway(transport: string): boolean {
   return transport === 'http' || transport === 'graphql';
-}
-
-/** The transport by which Nest calls this method, or `event` or `code`. */
-export function originOf(method: object): 'http' | 'graphql' | 'rpc' | 'ws' | 'event' | 'code' {
-  const has = (key: string) => metadataOf(method, key) !== undefined;
-  if (has('path') && has('method')) return 'http';
-  if (has('graphql:resolver_type')) return 'graphql';
-  if (has('websockets:message_mapping')) return 'ws';
-  if (!has('microservices:handler_type')) return 'code';
-  return metadataOf(method, 'microservices:handler_type') === MESSAGE_HANDLER ? 'rpc' : 'event';
 }
 
 /** Also accepts a mock of the leadership. An automatic one gives no answer, and must not keep a unit test from its method. */

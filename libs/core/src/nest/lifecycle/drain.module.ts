@@ -16,6 +16,7 @@ import { HandlerExplorer } from '../events/handler.explorer.js';
 import { LocalNode } from '../node/local-node.js';
 import { ClusterRuntime } from './cluster-runtime.js';
 import { HookOrder } from './hook-order.js';
+import { placeBeforeRoot } from '../host/hook-places.js';
 
 @Module({})
 export class ClusterDrainModule
@@ -28,7 +29,7 @@ export class ClusterDrainModule
     @Inject(HandlerExplorer) private readonly explorer: HandlerExplorer,
     @Inject(ClusterRuntime) private readonly runtime: ClusterRuntime,
   ) {
-    for (const module of modules.values()) if (module.metatype === ClusterDrainModule) module.distance = -1;
+    placeBeforeRoot(modules, ClusterDrainModule);
   }
 
   onModuleInit(): void {

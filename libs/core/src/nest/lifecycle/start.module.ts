@@ -13,6 +13,7 @@ import { RESOLVED_OPTIONS } from '../tokens.js';
 import { isObject } from '../../ports/unknown-value.js';
 import { NestTimers } from '../triggers/nest-timers.js';
 import { refuseSilentMethods } from '../triggers/refusals.js';
+import { placeFirst } from '../host/hook-places.js';
 
 @Module({})
 export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap {
@@ -24,10 +25,7 @@ export class ClusterStartModule implements OnModuleInit, OnApplicationBootstrap 
     @Inject(HookOrder) private readonly order: HookOrder,
     @Inject(ConflictCheck) private readonly conflicts: ConflictCheck,
   ) {
-    // Nest 12.8 sorts by `hooksPriority` first, which global modules get. Earlier versions sort only by `distance`.
-    for (const module of modules.values())
-      if (module.metatype === ClusterStartModule)
-        Object.assign(module, { distance: Infinity, hooksPriority: Infinity });
+    placeFirst(modules, ClusterStartModule);
   }
 
   onModuleInit(): Promise<void> | undefined {

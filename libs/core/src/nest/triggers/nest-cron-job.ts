@@ -1,11 +1,5 @@
 /** Reads and watches a `CronJob` of the package `cron`, which Nest mounts for each `@Cron()`. */
 import { runAwaited } from '../call-origin.js';
-import { zoneOfOffset } from '../crons/timing/cron-expression.js';
-import { describeRecurrence } from '../crons/timing/recurrence.js';
-import type { TimerTimes } from './timer-job.js';
-
-/** A date is an interval whose second tick never comes. */
-const NEVER_MS = 1e13;
 
 export interface NestCronJob {
   readonly cronTime: { readonly source: unknown; readonly timeZone?: string; readonly utcOffset?: number };
@@ -30,20 +24,6 @@ export const isBusy = (job: NestCronJob): boolean => Boolean(job.waitForCompleti
 /** `act` makes a run of the job. */
 export function runAsJob<Result>(job: NestCronJob, act: () => Result): Result {
   return job.waitForCompletion ? runAwaited(act) : act();
-}
-
-export function readTimes(job: NestCronJob): TimerTimes {
-  const { source, timeZone, utcOffset } = job.cronTime;
-  // A job that has once had a date stops after its next tick, whatever its time is now.
-  const once = (): string =>
-    describeRecurrence(NEVER_MS, Number(typeof source === 'string' ? job.nextDate() : source));
-  return {
-    expression: typeof source === 'string' && !job.runOnce ? source : once(),
-    timeZone:
-      typeof utcOffset === 'number'
-        ? zoneOfOffset(utcOffset)
-        : (timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone),
-  };
 }
 
 /**

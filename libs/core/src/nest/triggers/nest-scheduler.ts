@@ -3,7 +3,7 @@
  * origin. Its classes are found by their methods, because a bundler may rename them.
  */
 import type { OnApplicationBootstrap } from '@nestjs/common';
-import { isObject } from '../../ports/unknown-value.js';
+import { isObject, isRecord } from '../../ports/unknown-value.js';
 import { dateSetUp, runFrom, type TimerKind } from '../call-origin.js';
 import { LastFirings } from '../last-firings.js';
 import { copyIdentity, metadataOf, peekProperty, prototypeOf } from '../methods.js';
@@ -43,6 +43,24 @@ export interface TimerOwner {
 
 export function kindOf(method: object): TimerKind | undefined {
   return KINDS[Number(metadataOf(method, 'SCHEDULER_TYPE'))];
+}
+
+type TimerOptions = Readonly<Record<string, unknown>>;
+
+/** What the application has given to the decorator of a timer. */
+export function readTimer(
+  method: object,
+  kind: TimerKind,
+): { options: TimerOptions; name: string | undefined } {
+  const found = metadataOf(method, kind === 'cron' ? 'SCHEDULE_CRON_OPTIONS' : 'SCHEDULE_INTERVAL_OPTIONS');
+  const name = metadataOf(method, 'SCHEDULER_NAME');
+  return { options: isRecord(found) ? found : {}, name: typeof name === 'string' ? name : undefined };
+}
+
+/** Nest registers the timer of `tick` under this name. */
+export function nameTimer(tick: object, kind: TimerKind, name: string, options: TimerOptions): void {
+  Reflect.defineMetadata('SCHEDULER_NAME', name, tick);
+  if (kind === 'cron') Reflect.defineMetadata('SCHEDULE_CRON_OPTIONS', { ...options, name }, tick);
 }
 
 export class NestScheduler {

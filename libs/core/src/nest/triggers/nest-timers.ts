@@ -5,7 +5,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Runtime } from '../../ports/runtime.js';
-import { codeOf, isObject, isRecord } from '../../ports/unknown-value.js';
+import { codeOf, isObject } from '../../ports/unknown-value.js';
 import { endOf } from '../application-call.js';
 import { trackOrigins, type TimerKind } from '../call-origin.js';
 import { describeRecurrence } from '../crons/timing/recurrence.js';
@@ -22,18 +22,19 @@ import {
   type Elected,
 } from '../leadership/leader-only.rules.js';
 import type { Leadership } from '../leadership/leadership.js';
-import { copyIdentity, metadataOf, peekProperty } from '../methods.js';
+import { copyIdentity, peekProperty } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { AwaitedRuns } from './awaited-runs.js';
-import { divertTicks, isBusy, isOn, readTimes, runAsJob, type NestCronJob } from './nest-cron-job.js';
-import { kindOf, NestScheduler } from './nest-scheduler.js';
+import { divertTicks, isBusy, isOn, runAsJob, type NestCronJob } from './nest-cron-job.js';
+import { kindOf, NestScheduler, nameTimer, readTimer } from './nest-scheduler.js';
 import { RunRequests } from './run-requests.js';
 import { listOverridden, listTimedMethods, type TimedMethod } from './timed-methods.js';
 import { Timeouts } from './timeouts.js';
 import type { Timer, TimerJob } from './timer-job.js';
 import { TimerJobs } from './timer-jobs.js';
+import { readTimes } from './cron-times.js';
 
 /** The next tick of a shorter interval replaces a skipped one, so it needs no record. In milliseconds. */
 const RECORDED_MS = 60_000;
@@ -116,13 +117,10 @@ export class NestTimers {
 
   private createTick(target: TimedMethod, kind: TimerKind): () => unknown {
     const { method, label } = target;
-    const found = metadataOf(method, kind === 'cron' ? 'SCHEDULE_CRON_OPTIONS' : 'SCHEDULE_INTERVAL_OPTIONS');
-    const options = isRecord(found) ? found : {};
-    const given = metadataOf(method, 'SCHEDULER_NAME');
+    const { options, name: given } = readTimer(method, kind);
     const twins = this.timers.filter((each) => each.target.label === label).length;
     const defaultName = label.slice(0, -'()'.length) + (twins === 0 ? '' : ` ${twins + 1}`);
-    const [entry, localName] =
-      typeof given === 'string' && given ? [given, given] : [this.runtime.id(), defaultName];
+    const [entry, localName] = given ? [given, given] : [this.runtime.id(), defaultName];
     // Applications that share a cluster may give their timers one name, and only their elections tell them apart.
     const election = electionNameOf(method);
     const name = election === undefined ? localName : `${localName}@${election}`;
@@ -132,8 +130,7 @@ export class NestTimers {
     const own = peekProperty(target.instance, target.key);
     if (typeof own === 'function') copyIdentity(own, tick);
     // Nest would choose a random name, by which we could not find the entry.
-    Reflect.defineMetadata('SCHEDULER_NAME', entry, tick);
-    if (kind === 'cron') Reflect.defineMetadata('SCHEDULE_CRON_OPTIONS', { ...options, name: entry }, tick);
+    nameTimer(tick, kind, entry, options);
     return tick;
   }
 

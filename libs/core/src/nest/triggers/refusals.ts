@@ -5,11 +5,11 @@ import {
   electionNameOf,
   hasSubscription,
   isLeaderOnly,
-  isLocalListener,
   otherwiseOf,
 } from '../leadership/leader-only.rules.js';
 import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
+import { isLocalListener } from '../host/handler-metadata.js';
 
 const SHUTDOWN_HOOKS: readonly PropertyKey[] = [
   'onModuleDestroy',

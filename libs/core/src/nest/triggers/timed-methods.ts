@@ -1,7 +1,8 @@
 /** Finds the leader-only methods that have a timer or a `@ClusterCron()`. */
 import { isObject } from '../../ports/unknown-value.js';
-import { hasSubscription, isLeaderOnly, isNestTimer } from '../leadership/leader-only.rules.js';
+import { hasSubscription, isLeaderOnly } from '../leadership/leader-only.rules.js';
 import { callMethod, classNameOf, declarationOf, methodsOf, prototypeOf } from '../methods.js';
+import { isNestTimer } from '../host/handler-metadata.js';
 
 export interface TimedMethod {
   readonly instance: object;

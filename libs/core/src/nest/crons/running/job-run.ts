@@ -14,6 +14,7 @@ import { isUnrecoverable } from '../declaring/unrecoverable-error.js';
 import type { GatedClaim } from './gated-claim.js';
 import { postponesRun, type Refusal } from './refusals.js';
 import { ABORT_RESULTS, UNAWAITED, type AbortReason } from './abort-reasons.js';
+import { hidesCombinedSignals, isCombined } from '../../host/combined-signals.js';
 
 export interface RunOutcome {
   readonly result: RunResult;
@@ -333,18 +334,4 @@ export class JobRun {
     await settlesWithin(GRACE_MS, outcome, runtime);
     return this.aborted ?? { result: 'failed', error };
   }
-}
-
-/** Nothing public shows that `AbortSignal.any()` has combined a signal. */
-function isCombined(signal: AbortSignal): boolean {
-  return Object.getOwnPropertySymbols(signal).some(
-    (key) => key.description === 'kDependantSignals' && Reflect.get(signal, key) !== undefined,
-  );
-}
-
-/** Bun does, and so may a later Node. A repeated run is then better than one that has stopped early and counts as done. */
-function hidesCombinedSignals(): boolean {
-  const { signal } = new AbortController();
-  AbortSignal.any([signal]);
-  return !isCombined(signal);
 }
