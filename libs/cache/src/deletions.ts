@@ -21,8 +21,8 @@ interface Seen {
 }
 /** One key of the store, or all that begin with a text. */
 type Deletion = { readonly key: string; readonly deleted?: Seen | undefined } | { readonly start: string };
-/** A node of 0.8.0 neither sends nor reads `all`. It takes the message for one deletion, which must cover the others. */
-type Message = Deletion & { readonly all?: readonly Deletion[] };
+/** A single deletion is the question of a node that begins to listen. */
+type Message = Deletion | { readonly all: readonly Deletion[] };
 /** Stops a load. Resolves when the value that it may be writing is deleted. Never rejects. */
 type Watcher = () => Promise<unknown> | undefined;
 
@@ -101,8 +101,7 @@ export class Deletions {
       const all: Deletion[] = [];
       const answered = Promise.resolve().then(() => {
         if (this.batch?.all === all) this.batch = undefined;
-        const message = { ...(all.length === 1 ? deletion : { start: '' }), all };
-        return Promise.allSettled(this.listAsked().map((node) => this.askNode(node, message)));
+        return Promise.allSettled(this.listAsked().map((node) => this.askNode(node, { all })));
       });
       this.batch = { all, answered };
     }
@@ -135,7 +134,9 @@ export class Deletions {
     this.isHandling = true;
     // The cache reports an outage with its own writes, and the deleting node can do nothing about it.
     const applyAll = async (message: Message): Promise<void> =>
-      void (await Promise.allSettled((message.all ?? [message]).map((deletion) => this.apply(deletion))));
+      void (await Promise.allSettled(
+        ('all' in message ? message.all : [message]).map((deletion) => this.apply(deletion)),
+      ));
     this.bus.handle(TOPIC, ({ body }) => applyAll(body), { concurrency: AT_ONCE });
   }
 

@@ -1,6 +1,6 @@
 /**
  * The stored form of a value that no Keyv has serialized. It is JSON without the fields `value` and `expires`, so a Keyv that does
- * serialize, as on a node of 0.8.0, takes it for a miss. What JSON lacks is an object whose field `$` names its kind.
+ * serialize takes it for a miss. What JSON lacks is an object whose field `$` names its kind.
  */
 import { types } from 'node:util';
 import { PACKED_START } from '@nest-cluster/core/internal';

@@ -144,7 +144,7 @@ export class ClusterClient extends ClientProxy {
     take: (answer: WritePacket) => void,
   ): Promise<void> {
     const topic = topicOf(this.normalizePattern(packet.pattern));
-    const body = textOf(packet, { isEvent: false, streams: true });
+    const body = textOf(packet, { isEvent: false });
     await this.callAt(this.options.target ?? ANY_NODE, topic, async (node, timeoutMs) => {
       for await (const text of this.bus().stream(node, topic, body, { timeoutMs, signal }))
         (JSON.parse(text as string) as readonly WritePacket[]).forEach(take);

@@ -7,8 +7,6 @@
 export interface Packet {
   readonly isEvent: boolean;
   readonly data: unknown;
-  /** Each request has this, because a node of 0.8.0 would otherwise gather all values for one answer. */
-  readonly streams?: boolean;
   /** An event for only this node. It comes as a request, so that the sender learns of a refusal. */
   readonly isForOne?: boolean;
   /** Queue groups that get this event separately. */

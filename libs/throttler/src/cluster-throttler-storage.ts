@@ -50,7 +50,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
   private readonly nodes: CountingNodes;
   private readonly exactCounts: ExactCounts | undefined;
   private readonly inEngine: CountsInEngine | undefined;
-  /** With `exact: true`, nodes of 0.8.0 use only the key without a node. Without that option, they read only keys with one. */
+  /** Which of the two exact keys this node writes. It must be the one that a node of 0.9.0 with the same option writes. */
   private readonly exactKeyAt: 0 | 1;
   private readonly writes = new Set<Promise<void>>();
   private batch: Promise<Names> | undefined;

@@ -41,7 +41,7 @@ export function postgresLookout(
     mayBeConnected: async (channel, signal) =>
       (await pubSub.mayHaveListener(channel, signal)) || !(await showsListeners(signal)),
     async measureSolitude(signal) {
-      // Nodes of 0.8.0 watch only this channel, which all clusters of a database share.
+      // Each node that watches a lease listens to this channel, which all clusters of a database share.
       const values = [pubSub.readersRow, ...lockKeysOf(PUBLIC_CHANNEL).map(String)];
       const isAlone =
         (await showsListeners(signal)) &&

@@ -9,7 +9,7 @@ import { isConnectionError } from '../client/errors.js';
  * that, and then alone, because nodes of 0.9.0 know only that form.
  */
 export const LEASE_CHANNEL = 'nest_cluster_leases_';
-/** A leader of 0.8.0 announces its release here. */
+/** Each watcher also listens here, because a node of 0.9.0 looks for listeners of this channel before it believes that it is alone. */
 export const PUBLIC_CHANNEL = 'nest_cluster';
 
 type Changed = (record: string | undefined) => void;

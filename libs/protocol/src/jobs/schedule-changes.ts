@@ -81,7 +81,7 @@ export function resumedRecord(record: CronRecord, now: number, instants?: Instan
   return notePausedTicks(resumed, instants && ticksBetween(instants, record.upTo, resumed.upTo));
 }
 
-/** The record of a handler's pause. Its ticks wait, so only 0.8.0 needs to know when it began. */
+/** The record of a handler's pause. */
 export function pausedHandlerRecord(now: number): CronRecord {
   return {
     ...emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, now),

@@ -190,12 +190,7 @@ class MemoryCrons implements Record<keyof ClusterCrons | keyof FakeCrons, unknow
     this.paused.delete(`${handler}/*`);
   }
 
-  list(query?: unknown): CronStatus[] {
-    if (query)
-      throw new ClusterError(
-        'CLUSTER_OPTIONS_INVALID',
-        'crons.list() lists jobs and takes no query; await crons.listSchedules(query) instead',
-      );
+  list(): CronStatus[] {
     return [];
   }
 

@@ -4,6 +4,8 @@ import { StoreClock } from './store-clock.js';
 import { FakePlane, member, nodeInfo } from '../fakes.fixture.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
+const answerOf = (aheadMs: number): number[] => [Date.now() + aheadMs, Date.now() + aheadMs];
+
 describe('ClockWatch', () => {
   const other = nodeInfo('other');
   const warn = jest.fn();
@@ -19,7 +21,7 @@ describe('ClockWatch', () => {
     plane = new FakePlane({ name: 'me' } as FakePlane['config']);
     plane.show({ members: [member(plane.self), member(other)] });
     warnings = ClusterWarnings.to({ warn, log: warn });
-    const bus = { handlers: { add: jest.fn() }, request: () => Promise.resolve(Date.now() + aheadMs) };
+    const bus = { handlers: { add: jest.fn() }, request: () => Promise.resolve(answerOf(aheadMs)) };
     clock = new ClusterClock();
     watch = new ClockWatch(bus, warnings, clock, new StoreClock());
     watch.start(plane);
@@ -46,8 +48,8 @@ describe('ClockWatch', () => {
     ['question', 8_000],
     ['answer', 0],
   ])('C2: keeps the time of jobs if a stall holds back each %s', async (_, askedAfterMs) => {
-    const request = (): Promise<number> =>
-      new Promise((resolve) => setTimeout(resolve, 8_000, Date.now() + askedAfterMs));
+    const request = (): Promise<number[]> =>
+      new Promise((resolve) => setTimeout(resolve, 8_000, answerOf(askedAfterMs)));
     watch.stop();
     watch = new ClockWatch({ handlers: { add: jest.fn() }, request }, warnings, clock, new StoreClock());
     plane.show({ members: [plane.self, other, nodeInfo('third')].map((node) => member(node)) });

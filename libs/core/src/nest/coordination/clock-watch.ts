@@ -67,11 +67,7 @@ export class ClockWatch {
     @Inject(StoreClock) private readonly storeClock: StoreClock,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    bus.handlers.add({
-      ...CLOCK_QUERY,
-      // A node of 0.8.0 asks without a body, and reads only a number.
-      handle: ({ body }) => (body === true ? [runtime.wall(), storeClock.runtime.wall()] : runtime.wall()),
-    });
+    bus.handlers.add({ ...CLOCK_QUERY, handle: () => [runtime.wall(), storeClock.runtime.wall()] });
   }
 
   start(plane: Pick<ControlPlane, 'view'>, readEngine?: ReadClock): void {
@@ -135,7 +131,8 @@ export class ClockWatch {
     const { name, incarnation } = node;
     const sentAt = this.runtime.mono();
     this.clock.noteQuestion(sentAt);
-    const [theirs, storeTime = theirs] = [await this.bus.request(name, CLOCK_QUERY.topic, true)].flat();
+    // A node of 0.9.0 answers with both times only if the body is true.
+    const [theirs, storeTime] = [await this.bus.request(name, CLOCK_QUERY.topic, true)].flat();
     const answered = this.runtime.clocks();
     const wayMs = (answered.mono - sentAt) / 2;
     if (!isTime(theirs) || !isTime(storeTime)) return;

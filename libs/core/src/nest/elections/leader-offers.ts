@@ -12,7 +12,7 @@ import { LocalNode } from '../node/local-node.js';
 import { RUNTIME } from '../tokens.js';
 import { isNestTimer } from '../host/handler-metadata.js';
 
-/** The entry which says that a node announces its offers. Nodes of 0.8.0 write null, and later ones true. */
+/** The entry which says that a node announces its offers. A node of 0.9.0 needs the value true in it. */
 const KNOWN = '';
 const METHOD = 'method:';
 const ELECTION = 'election:';
@@ -27,8 +27,6 @@ export interface Offerer {
   readonly metAt: number;
   /** False until the turn has ended in which its first entries arrived. */
   isCopied: boolean;
-  /** It runs 0.8.0, so as a leader it records neither ticks nor events. */
-  isFormer: boolean;
   readonly keys: Set<string>;
 }
 
@@ -56,10 +54,9 @@ export class LeaderOffers {
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.space = entries.space('leader', {
-      written: ({ node, key, value }) => {
+      written: ({ node, key }) => {
         const offerer = this.byNode.get(node.incarnation) ?? this.meet(node);
         offerer.keys.add(key);
-        if (key === KNOWN) offerer.isFormer = value.peek() === null;
         this.changes.next();
       },
       deleted: ({ node: { incarnation }, key }) => {
@@ -127,7 +124,7 @@ export class LeaderOffers {
   /** This node's methods for the leader of the cluster that the other node is known to lack. */
   methodsMissingOn(incarnation: string): readonly string[] {
     const other = this.byNode.get(incarnation);
-    if (!other?.keys.has(KNOWN) || other.isFormer) return [];
+    if (!other?.keys.has(KNOWN)) return [];
     const missing = [...(this.methods.get(undefined) ?? [])].filter((key) => !other.keys.has(key));
     return missing.map((key) => key.slice(METHOD.length));
   }
@@ -177,9 +174,9 @@ export class LeaderOffers {
   }
 
   /** How many more methods the other node has for the election. Negative if it lacks one of this node's. */
-  countFurtherMethods({ node, keys, isFormer }: Offerer, election: string | undefined): number {
+  countFurtherMethods({ node, keys }: Offerer, election: string | undefined): number {
     const own = this.methods.get(election) ?? new Set<string>();
-    if (isFormer || [...own].some((key) => !keys.has(key))) return -1;
+    if ([...own].some((key) => !keys.has(key))) return -1;
     return this.countMethods(node.incarnation, election) - own.size;
   }
 
@@ -187,20 +184,12 @@ export class LeaderOffers {
   hasPoorerCandidate(election: string): boolean {
     return [...this.byNode.values()].some(
       (other) =>
-        !other.isFormer &&
-        this.isCandidate(other.node.incarnation, election) &&
-        this.countFurtherMethods(other, election) < 0,
+        this.isCandidate(other.node.incarnation, election) && this.countFurtherMethods(other, election) < 0,
     );
   }
 
   private meet(node: NodeInfo): Offerer {
-    const offerer = {
-      node,
-      metAt: this.runtime.mono(),
-      isCopied: false,
-      isFormer: false,
-      keys: new Set<string>(),
-    };
+    const offerer = { node, metAt: this.runtime.mono(), isCopied: false, keys: new Set<string>() };
     this.byNode.set(node.incarnation, offerer);
     this.runtime.turnEnd(() => (offerer.isCopied = true));
     return offerer;

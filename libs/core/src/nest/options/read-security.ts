@@ -8,7 +8,7 @@ import type { OptionReader } from './option-reader.js';
 import { readCertificates } from './read-certificates.js';
 import { decodeSetting, readSettingFile } from './setting-file.js';
 import { userKey } from './user-key.js';
-import { SECRET_BYTES_MIN, secretsIn, type Ambiguity, type SecretList } from './secret-list.js';
+import { SECRET_BYTES_MIN, secretsIn, type Ambiguity } from './secret-list.js';
 import type { LinkSecurity } from '../../ports/transport.js';
 
 const SECRETS_MAX = 8;
@@ -71,29 +71,25 @@ function readSecrets(reader: OptionReader): readonly string[] {
   const bytes = given === undefined ? readSettingFile(reader, inFile) : undefined;
   const text = bytes && decodeSetting(reader, inFile, bytes);
   if (given === undefined && text === undefined) return [];
-  const list = text === undefined ? listOf(given) : secretsIn(text, String(bytes));
-  if ('rule' in list) {
-    reader.problem(bytes === undefined ? setting : inFile, list.rule);
+  const secrets = text === undefined ? listOf(given) : secretsIn(text, true);
+  if ('rule' in secrets) {
+    reader.problem(bytes === undefined ? setting : inFile, secrets.rule);
     return [];
   }
-  const { secrets, accepted } = list;
   // A blank secret is a mistake, not a decision against one.
   if (secrets.length === 0 || secrets.length > SECRETS_MAX)
     reader.problem(
       bytes === undefined ? setting : inFile,
       `a text that is not blank and not only a comment, or up to ${SECRETS_MAX} of them. An item of an array in code must contain no comma or line break: pass the text '["one,secret"]' instead`,
     );
-  return accepted;
+  return secrets;
 }
 
 /** An item with a comma is refused: it may be a list from a variable. */
-function listOf(given: unknown): SecretList | Ambiguity {
+function listOf(given: unknown): readonly string[] | Ambiguity {
   if (typeof given === 'string') return secretsIn(given);
   const items: readonly unknown[] = Array.isArray(given) ? given : [];
-  const secrets = items.every(
-    (item): item is string => typeof item === 'string' && !/[,\n]/.test(item.trim()),
-  )
+  return items.every((item): item is string => typeof item === 'string' && !/[,\n]/.test(item.trim()))
     ? items.map((item) => item.trim()).filter((item) => item !== '')
     : [];
-  return { secrets, accepted: secrets };
 }

@@ -7,8 +7,6 @@ import { jsonTextsOf, unquoted } from '../../ports/typed-value.js';
 
 /** Shorter secrets can be guessed despite slow key derivation. */
 export const SECRET_BYTES_MIN = 16;
-/** A spelling with fewer characters of its secret could be that of another text. */
-const SKELETON_CHARS_MIN = 8;
 
 /** At least 128 bits in hex, also as a UUID. */
 const HEX = /^(?:[\da-f]-?){32,}$/i;
@@ -32,33 +30,27 @@ const STRIPPED_RULE = `a JSON array with its double quotes, which a shell seems 
 const COMMENT_RULE =
   'a JSON array and nothing else, because a part of it looks like a comment: ["the # secret"] if that belongs to it, with \\n for a line break, or ["secret"] if not';
 
-export interface SecretList {
-  readonly secrets: readonly string[];
-  /** What admits a node: the secrets, followed by other spellings of them. The node sends with the first. */
-  readonly accepted: readonly string[];
-}
-
 /** The text may be meant in two ways. The rule names both, and contains nothing of the text. */
 export interface Ambiguity {
   readonly rule: string;
 }
 
-/** `raw`: the same file read as UTF-8, with all artefacts; undefined if the text is not from a file. */
-export function secretsIn(text: string, raw?: string): SecretList | Ambiguity {
+/** The node sends with the first secret, and accepts all. */
+export function secretsIn(text: string, isFile = false): readonly string[] | Ambiguity {
   const exact = jsonTextsOf(text)?.filter((secret) => secret.trim() !== '');
-  if (exact !== undefined) return { secrets: exact, accepted: exact };
+  if (exact !== undefined) return exact;
   const lines = text
     .split(/[\r\n]/)
     .map((line) => line.trim().replace(ASSIGNMENT, '').trim())
     .filter((line) => line !== '');
-  const content = withoutComments(lines, raw !== undefined);
+  const content = withoutComments(lines, isFile);
   const secrets = content
     .flatMap((line) => unquoted(line).split(',').map(unquoted))
     .filter((part) => part !== '');
   if (secrets.length > 1 && (!areGenerated(secrets) || isWrapped(content)))
     return { rule: /^\[[^"]*\]$/.test(unquoted(text)) ? STRIPPED_RULE : LIST_RULE };
   if (content.join('\n') !== lines.join('\n') && !areGenerated(secrets)) return { rule: COMMENT_RULE };
-  return { secrets, accepted: [...new Set([...secrets, ...spellingsOf(secrets, raw ?? text)])] };
+  return secrets;
 }
 
 /** One generator makes keys of one length. Parts of different lengths may be those of a password, or of base64 that was wrapped. */
@@ -93,26 +85,4 @@ function withoutComment(line: string): string {
   // In a passphrase, `#` may be a word, and what precedes it only a piece.
   const isComplete = head.length >= SECRET_BYTES_MIN && !/[^,\s]\s+[^,\s]/.test(head);
   return isComplete ? head : head + comment;
-}
-
-/**
- * Nodes of 0.8.0 send with a key from the secret together with its quotes, its comment or the zeros of UTF-16. Such a spelling contains
- * the whole secret, so accepting it gives nothing away, and these nodes can be replaced one by one.
- */
-function spellingsOf(secrets: readonly string[], raw: string): readonly string[] {
-  const skeletons = secrets.flatMap((secret) => {
-    const skeleton = skeletonOf(secret);
-    return skeleton.length >= Math.min(secret.length, SKELETON_CHARS_MIN) ? [skeleton] : [];
-  });
-  return raw
-    .split(/[,\n]/)
-    .map((piece) => piece.trim())
-    .filter((piece) => secrets.includes(piece) || skeletons.includes(skeletonOf(piece)));
-}
-
-function skeletonOf(text: string): string {
-  const ascii = text.replace(/[^\t -~]/g, '').trim();
-  return withoutComment(ascii.replace(ASSIGNMENT, ''))
-    .replace(/["'`[\]]/g, '')
-    .trim();
 }

@@ -9,7 +9,7 @@ import { savedText } from '../../ports/saved-text.js';
 import { gossip, hostsFile, staticHosts } from '../../strategies/index.js';
 import type { ClusterOptions } from './cluster-options.js';
 import { resolveOptions } from '../features.js';
-import { secretsIn, type SecretList } from './secret-list.js';
+import { secretsIn } from './secret-list.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'settings-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -35,16 +35,19 @@ describe.each(FORMS)('a file in %s', (_form, save) => {
     const bytes = save(
       `# clé of the shop, rotated every year\n${NEW} # since May, for one year\n\n#retired-secret-0123456789\n"${OLD}"\n`,
     );
-    const { secrets, accepted } = secretsIn(savedText(bytes), bytes.toString()) as SecretList;
-    expect(secrets).toEqual([NEW, OLD]);
-    for (const text of accepted) expect(text.replaceAll('\0', '')).toMatch(new RegExp(`${NEW}|${OLD}`));
+    expect(secretsIn(savedText(bytes), true)).toEqual([NEW, OLD]);
   });
 
-  it('sends with the clean secret, and accepts the spelling with which 0.8.0 sends', () => {
-    const bytes = save(`"${NEW}"\n`);
-    expect(secretsIn(savedText(bytes), bytes.toString())).toMatchObject({
-      accepted: [NEW, bytes.toString().split('\n')[0]?.trim()],
-    });
+  it('has a secret without its quotes', () => {
+    expect(
+      secretsIn(
+        savedText(
+          save(`"${NEW}"
+`),
+        ),
+        true,
+      ),
+    ).toEqual([NEW]);
   });
 
   it.each([
@@ -106,9 +109,7 @@ describe('secrets', () => {
     ['my # long passphrase', ['my # long passphrase']],
     [`-----BEGIN PRIVATE KEY-----\n${NEW}\n-----END PRIVATE KEY-----`, [NEW]],
   ])('in %j are %j', (text, secrets) => {
-    const list = secretsIn(text) as SecretList;
-    expect([list.secrets, list.accepted[0]]).toEqual([secrets, secrets[0]]);
-    expect(list.accepted.filter((one) => !secrets.some((secret) => one.includes(secret)))).toEqual([]);
+    expect(secretsIn(text)).toEqual(secrets);
   });
 
   it.each([
@@ -154,9 +155,9 @@ describe('secrets', () => {
   it.each(['hex', 'base64', 'base64url'] as const)('may be any two keys of 32 bytes in %s', (encoding) => {
     for (let seed = 0; seed < 500; seed++) {
       const secrets = ['new', 'old'].map((name) => hash('sha256', name + seed, encoding));
-      expect(secretsIn(secrets.join())).toMatchObject({ secrets });
+      expect(secretsIn(secrets.join())).toEqual(secrets);
       const file = `# rotated in May\n${secrets.join('\n')}\n`;
-      expect(secretsIn(file, file)).toMatchObject({ secrets });
+      expect(secretsIn(file, true)).toEqual(secrets);
     }
   });
 

@@ -182,3 +182,7 @@ export const HOW_IT_FAILED: Readonly<Record<DialFailure, string>> = {
   rejected: 'rejected, see the log',
   self: 'this is the node itself',
 };
+
+/** What to do about a node that is older than the previous release. */
+export const UPDATE_PATH =
+  'update all nodes to nest-cluster 0.8.0 first, then to 0.9.0, and then to this release';

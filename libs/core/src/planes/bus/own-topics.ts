@@ -6,7 +6,7 @@ export const LEAVING_TOPIC = 'nest-cluster:leaving';
 /** A node that handles this topic is still in its bootstrap hooks. It announces this before its other topics. */
 export const STARTING_TOPIC = 'nest-cluster:starting';
 
-/** The body says which writes of the sender the following messages wait for. A node of 0.8.0 ignores it. */
+/** The body says which writes of the sender the following messages wait for. */
 export const WRITES_TOPIC = 'nest-cluster:writes';
 
 /** The body says which nodes get the following messages. A node of 0.9.0 ignores it. */

@@ -102,15 +102,6 @@ describe('bus frames', () => {
       expect(decode(Uint8Array.from(bad)).isWhole).toBe(false);
   });
 
-  it('are read with the label of protocol 5, which a node of 0.8.0 sends while a receiver has no link yet', () => {
-    const frame = encode(...MESSAGES);
-    expect(frame[0]).toBe(LABEL);
-    expect(decode(Uint8Array.from(frame).fill(CHANNELS.bus, 0, 1))).toEqual({
-      ...decode(frame),
-      isWhole: true,
-    });
-  });
-
   it('decode random bytes without throwing, and only to messages that encode to the same bytes (W5)', async () => {
     const isCanonical = (bytes: Uint8Array): boolean => {
       const { isWhole, messages } = decode(bytes);

@@ -96,7 +96,7 @@ export class IndexedSchedules {
     );
     const trySwitch = (): void =>
       void (this.opened && this.life?.timer && !this.isActive && this.advanceSwitch(this.opened));
-    this.rollout = new IndexRollout(entries, cluster, warnings, trySwitch);
+    this.rollout = new IndexRollout(entries, cluster, trySwitch);
     node.register('indexed schedules', {
       connect: () => void (this.life = { ending: new AbortController() }),
       enter: () => this.enter(),
