@@ -2,10 +2,9 @@
  * @internal For the other packages of nest-cluster, its simulator, tests and benchmarks. Not public: any
  * version may change it without a changelog entry. Applications use `@nest-cluster/core`.
  */
-export { isClockJump, leaseTiming, outlasting, TOKEN_LIMIT } from '@nest-cluster/protocol';
-export type { Instant } from '@nest-cluster/protocol';
+export { leaseTiming, TOKEN_LIMIT } from '@nest-cluster/protocol';
 // Ports of the planes: clocks, timers and links.
-export { monotonicMs, readClocks, wallMs } from './ports/clock.js';
+export { monotonicMs } from './ports/clock.js';
 export {
   contactPoint,
   isHost,
@@ -14,11 +13,10 @@ export {
   parseContactPoint,
   CONTROL_PORT,
 } from './ports/contact-point.js';
-export { orAborted, untilAborted, withAnySignal, withOwnSignal } from './ports/abort.js';
+export { orAborted, withAnySignal } from './ports/abort.js';
 export { defineStrategy } from './ports/define-strategy.js';
-export type { ClusterView, ControlPlane, ControlPlaneListener } from './ports/control-plane.js';
-export { SettingReader, type Setting } from './ports/setting-reader.js';
-export type { ApplicationChange, ApplicationValue, StoreProvider } from './ports/store-provider.js';
+export type { ClusterView, ControlPlane } from './ports/control-plane.js';
+export { SettingReader } from './ports/setting-reader.js';
 export {
   BACKGROUND_RUNTIME,
   hasFakeTimers,
@@ -39,7 +37,6 @@ export {
   createQuorumLeadership,
   createTcpTransport,
   DeadlineTimer,
-  decodeMessage,
   EphemeralDriver,
   Links,
   MemoryNetwork,
@@ -48,14 +45,11 @@ export {
   directoryIn,
   RegisterDriver,
   ReplicaDriver,
-  type ControlPlaneConfig,
   type DrivenMachine,
   type DrivenReplica,
   type QuorumLeadership,
   type RegisterNews,
   type ReplicaNews,
-  type TcpTransportOptions,
-  type VoterNews,
 } from './planes/index.js';
 export { startOf, VirtualTime, type VirtualTimeOptions } from './planes/virtual-time.js';
 export { settlesWithin } from './nest/with-timeout.js';
@@ -88,7 +82,7 @@ export { bindRateLimiter } from './nest/rate-limiter/with-rate-limit.decorator.j
 export { sessionCountsOf, storesWithSessions, type SessionCounts } from './nest/store/own-entries.js';
 export { bindLeadership } from './nest/leadership/leader-only.decorator.js';
 export { Task } from './nest/leadership/task.js';
-export { choiceOf, flagOf, numberOf, unquoted } from './ports/typed-value.js';
+export { numberOf, unquoted } from './ports/typed-value.js';
 export { maskKey, SECRET_PREFIXES, SESSION_ID_PREFIX } from './ports/secret-keys.js';
 export { decodeText, savedText } from './ports/saved-text.js';
 export {
@@ -103,7 +97,6 @@ export { storedBytes, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
 export { inBatches, inSlices, yieldToLoop } from './ports/in-slices.js';
 export type { KeyIndex } from './nest/store/key-indexes.js';
 export { callHandler } from './nest/application-call.js';
-export { inCleanContext } from './ports/clean-context.js';
 export { TextLogger } from './nest/text-logger.js';
 export { DEFAULTS } from './nest/options/defaults.js';
 export { leadershipSettings } from './nest/options/option-group.js';
@@ -122,42 +115,22 @@ export {
 export { hasPrivateMembers } from './nest/bus/declared-classes.js';
 export { exportOf } from './nest/options/optional-package.js';
 export { classesOf } from './nest/methods.js';
-export { keyMatcher } from './nest/key-pattern.js';
 export { plainBody, withBuffers, type BodyForm } from './planes/bus/plain-body.js';
 export { RequestRefusal } from './planes/bus/topic-handlers.js';
 export { literalGlob, redisGlob, starGlob, topicMatcher } from './planes/bus/topic-pattern.js';
 export { RUNNING_BUSES } from './nest/bus/cluster-bus.js';
-export { ChangeFollower, type ChangePage } from './nest/store/engine/change-follower.js';
 export { MirrorStore } from './nest/store/engine/mirror-store.js';
-export { WriteBatches } from './nest/store/engine/write-batches.js';
 export { DiscoveryWait } from './nest/mesh/discovery-wait.js';
-export {
-  CREATE_CONTROL_PLANE,
-  CREATE_DATA_PLANE,
-  OWN_BUS,
-  OWN_CLUSTER,
-  OWN_EVENTS,
-  RESOLVED_OPTIONS,
-  RUNTIME,
-} from './nest/tokens.js';
-export { Fifo, TransientMap, TransientSet } from '@nest-cluster/protocol';
+export { OWN_BUS, OWN_CLUSTER, OWN_EVENTS, RESOLVED_OPTIONS, RUNTIME } from './nest/tokens.js';
+export { TransientMap, TransientSet } from '@nest-cluster/protocol';
 
 export { waitForOpen } from './nest/node/open-work.js';
 // A node that talks only to an engine.
 export { EngineLockTable, EngineNode, type EngineMachines } from './planes/index.js';
 
 // The disk.
-export type {
-  Disk,
-  DiskBatch,
-  DiskDone,
-  DiskLoad,
-  DiskRow,
-  DiskRows,
-  DiskTable,
-  LaterData,
-} from './ports/disk.js';
-export { DiskDriver, type DiskHandle, type DiskUser, type DiskWriter } from './planes/index.js';
+export type { Disk, DiskBatch, DiskDone, DiskLoad, DiskRow, DiskTable, LaterData } from './ports/disk.js';
+export { DiskDriver } from './planes/index.js';
 export { decodeStoreRows, VERSIONS } from './wire/index.js';
 export { MemoryDisk, type MemoryFile } from './planes/disk/memory-disk.js';
 export { ConditionalEntries } from './nest/store/conditional-entries.js';
