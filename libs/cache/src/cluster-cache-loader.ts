@@ -1,7 +1,7 @@
 /** `wrap` of cache-manager loads a missing value once on each node. This one loads it once in the cluster. */
 import { createHash } from 'node:crypto';
 import { ClusterLeadership, ClusterLocks, type ClusterStore, type Lock } from '@nest-cluster/core';
-import { messageOf, TextLogger, isRecord, TransientMap } from '@nest-cluster/core/internal';
+import { isRecord, messageOf, Once, TextLogger, TransientMap } from '@nest-cluster/core/internal';
 import { Deletions } from './deletions.js';
 import { ClusterKeyv } from './cluster-keyv.js';
 import { entryKeyOf } from './entry-key.js';
@@ -26,7 +26,7 @@ export class ClusterCacheLoader {
   private readonly logger = new TextLogger('ClusterKeyv');
   private readonly loads = new TransientMap<string, Promise<unknown>>();
   private miss: Promise<unknown> | undefined;
-  private hasWarned = false;
+  private readonly warning = new Once();
 
   constructor(
     private readonly cache: LoadedCache,
@@ -109,14 +109,13 @@ export class ClusterCacheLoader {
       providers.get(ClusterLocks).acquire(name, { waitMs: WAIT_MS, signal }),
     );
     if (lock === null) throw new Error(`another node has been loading for ${WAIT_MS} ms`);
-    this.hasWarned = false;
+    this.warning.reset();
     return lock;
   }
 
   private failed(error: unknown): undefined {
-    if (!this.hasWarned)
+    if (this.warning.isFirst())
       this.logger.warn(`several nodes may load the same value for the cache: ${messageOf(error)}`);
-    this.hasWarned = true;
   }
 }
 

@@ -5,16 +5,17 @@
 import { Cluster, ClusterError, type ClusterStore, type StoreWriteOptions } from '@nest-cluster/core';
 import {
   CacheRefusal,
-  codeOf,
-  messageOf,
-  runtimeOf,
   choiceOption,
+  codeOf,
   inBatches,
   inSlices,
   invalidOption,
   isUnset,
+  messageOf,
   noteUnknown,
   numberOf,
+  Once,
+  runtimeOf,
   storedBytes,
   StoreValue,
   TextLogger,
@@ -78,7 +79,7 @@ export class ClusterKeyv {
   private readonly entriesMax: number | undefined;
   /** The namespace of each Keyv that uses this adapter, except that of the latest one. */
   private readonly otherNamespaces = new Set<string | undefined>();
-  private hasWarnedOfSharing = false;
+  private readonly sharingWarning = new Once();
   private readonly forms = new StoredForms();
   /** A module that is loaded after the start gets its Keyv only after it has made this adapter, so the first call looks again. */
   private hasNewKeyv = false;
@@ -408,11 +409,10 @@ export class ClusterKeyv {
   /** Returns true if instances of Keyv with different namespaces use this adapter, and warns once. */
   private noteSharing(): boolean {
     const isShared = this.otherNamespaces.size > Number(this.otherNamespaces.has(this.keys.namespace));
-    if (isShared && !this.hasWarnedOfSharing)
+    if (isShared && this.sharingWarning.isFirst())
       this.logger.warn(
         'several namespaces share one ClusterKeyv, so clear() deletes all of them: create one for each Keyv',
       );
-    this.hasWarnedOfSharing ||= isShared;
     return isShared;
   }
 

@@ -9,7 +9,7 @@ export { readServerUrl, type ServerUrl } from './nest/options/server-url.js';
 export { defineStrategy } from './ports/define-strategy.js';
 export type { Setting, SettingReader } from './ports/setting-reader.js';
 // Deadlines.
-export { leaseTiming } from '@nest-cluster/protocol';
+export { growingDelay, leaseTiming } from '@nest-cluster/protocol';
 export { answerWithin, orAborted, untilAborted, withAnySignal, withOwnSignal } from './ports/abort.js';
 export { monotonicMs } from './ports/clock.js';
 export { BACKGROUND_RUNTIME, pause, type Cancel } from './ports/runtime.js';
@@ -29,6 +29,7 @@ export { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from './ports/schedule-index.
 export { outsideTrace, withoutNewTrace } from './nest/tracing/untraced.js';
 // Answers and errors of clients.
 export { asError, bareError, codeOf, isRecord, messageOf } from './ports/unknown-value.js';
-// A logger that keeps the texts of servers on one line.
+// A logger that keeps the texts of servers on one line, and a guard for a warning that comes once.
+export { Once } from './ports/once.js';
 export { TextLogger } from './nest/text-logger.js';
 export { leaseStateFromText } from './nest/lease-register/lease-text.js';

@@ -2,7 +2,7 @@
  * @internal For the other packages of nest-cluster, its simulator, tests and benchmarks. Not public: any
  * version may change it without a changelog entry. Applications use `@nest-cluster/core`.
  */
-export { leaseTiming, TOKEN_LIMIT } from '@nest-cluster/protocol';
+export { growingDelay, leaseTiming, TOKEN_LIMIT } from '@nest-cluster/protocol';
 // Ports of the planes: clocks, timers and links.
 export { monotonicMs } from './ports/clock.js';
 export {
@@ -52,7 +52,7 @@ export {
   type ReplicaNews,
 } from './planes/index.js';
 export { startOf, VirtualTime, type VirtualTimeOptions } from './planes/virtual-time.js';
-export { settlesWithin } from './nest/with-timeout.js';
+export { settlesWithin, within } from './nest/with-timeout.js';
 export { CacheRefusal } from './ports/cache-refusal.js';
 export { StoreValue } from './wire/codecs/store-value.js';
 // Parts of the module.
@@ -97,6 +97,7 @@ export { storedBytes, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
 export { inBatches, inSlices, yieldToLoop } from './ports/in-slices.js';
 export type { KeyIndex } from './nest/store/key-indexes.js';
 export { callHandler } from './nest/application-call.js';
+export { Once } from './ports/once.js';
 export { TextLogger } from './nest/text-logger.js';
 export { DEFAULTS } from './nest/options/defaults.js';
 export { leadershipSettings } from './nest/options/option-group.js';

@@ -19,7 +19,7 @@ import { keyOf } from './keys.js';
 import { RedisElections } from './redis-elections.js';
 import { RedisRegister, type ServerFacts } from './redis-register.js';
 import { resolveLease, type RedisLeaseOptions, type RedisLeaseSettings } from './settings.js';
-import { TextLogger } from '@nest-cluster/core/engine';
+import { Once, TextLogger } from '@nest-cluster/core/engine';
 
 /**
  * The node that holds a lease in Redis leads. Works with any strategy. Missing options come from
@@ -49,8 +49,7 @@ export class RedisLeaseServer implements LeaseServer {
   readonly leaseMs: number;
   readonly elections: RedisElections;
   private readonly logger = new TextLogger('ClusterRedis');
-  /** Rules for evictions that were logged. */
-  private readonly warned = new Set<string>();
+  private readonly evictionWarnings = new Once<string>();
   /** A replica that is disconnected now may still take over, so a limit stays. */
   private limit: string | undefined;
 
@@ -85,8 +84,7 @@ export class RedisLeaseServer implements LeaseServer {
 
   private learn({ hasReplicas, eviction }: ServerFacts): void {
     if (hasReplicas !== false) this.limit ??= hasReplicas ? TWO_PRIMARIES : UNKNOWN_PRIMARY;
-    if (!eviction?.startsWith('allkeys-') || this.warned.has(eviction)) return;
-    this.warned.add(eviction);
+    if (!eviction?.startsWith('allkeys-') || !this.evictionWarnings.isFirst(eviction)) return;
     this.logger.warn(
       `Redis may delete the lease when its memory is full, and the leader may change: set maxmemory-policy to noeviction instead of ${eviction}`,
     );

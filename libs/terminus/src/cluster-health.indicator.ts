@@ -10,7 +10,7 @@ import {
   type HealthIndicatorStatus,
 } from '@nestjs/terminus';
 import { Cluster, ClusterLeadership, ClusterStore } from '@nest-cluster/core';
-import { runtimeOf, type Cancel, choiceOption, flagOption, noteUnknown } from '@nest-cluster/core/internal';
+import { choiceOption, flagOption, noteUnknown, runtimeOf, within } from '@nest-cluster/core/internal';
 import {
   assessHealth,
   assessLiveness,
@@ -107,15 +107,11 @@ export class ClusterHealthIndicator {
   /** Before the start there is no control plane, and no lag. */
   private async lag(): Promise<number | null> {
     if (!this.cluster.isStarted) return 0;
-    let timer: Cancel | undefined;
-    const silence = new Promise<null>(
-      (resolve) => (timer = runtimeOf(this.cluster).after(ANSWER_MS, () => resolve(null))),
-    );
-    const counters = this.cluster.counters().then(
+    const late = (): Error => new Error('the control plane has not answered');
+    return within(ANSWER_MS, this.cluster.counters(), late, runtimeOf(this.cluster)).then(
       ({ mainThreadLagSeconds }) => Math.round(mainThreadLagSeconds * 1_000),
       () => null,
     );
-    return Promise.race([counters, silence]).finally(() => timer?.());
   }
 
   private answer<const Key extends string>(

@@ -2,13 +2,14 @@
 import { hash } from 'node:crypto';
 import type { Cluster, ClusterStore } from '@nest-cluster/core';
 import {
-  messageOf,
-  runtimeOf,
   flagOption,
+  messageOf,
   noteUnknown,
   numberOf,
+  runtimeOf,
   TextLogger,
   unfenced,
+  yieldToLoop,
 } from '@nest-cluster/core/internal';
 import type { ThrottlerStorage } from '@nestjs/throttler';
 import { countIn, decide, lifetimeOf, type Answer, type Count, type Decision, type Limits } from './count.js';
@@ -169,7 +170,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
 
   /** Resolves when the event loop has read its sockets. So all requests that have arrived send their counts in one message. */
   private async nextBatch(): Promise<Names> {
-    await new Promise<void>((resolve) => runtimeOf(this.store).soon(resolve));
+    await yieldToLoop(runtimeOf(this.store));
     this.batch = undefined;
     return this.nodes.read(runtimeOf(this.store).mono());
   }

@@ -1,6 +1,6 @@
 /** Counts that the leader decides, with conditional writes. A write starts from the copy of this node, so it takes one round trip if that is current. */
 import { ClusterError, type ClusterStore } from '@nest-cluster/core';
-import { runtimeOf, type Cancel } from '@nest-cluster/core/internal';
+import { runtimeOf, within } from '@nest-cluster/core/internal';
 import { countIn, decide, type Answer, type Count, type Limits } from './count.js';
 
 /** Maximum time that a request waits for the leader or the engine, in milliseconds. */
@@ -26,7 +26,7 @@ export class ExactCounts {
   constructor(private readonly store: ClusterStore) {}
 
   /** `more` are the client's counts under other keys. */
-  async count(key: string, limits: Limits, more: readonly Count[]): Promise<Answer> {
+  count(key: string, limits: Limits, more: readonly Count[]): Answer | Promise<Answer> {
     // The copy of this node may be outdated, but a block that it shows is real. So floods cost no messages.
     const known = decide(countIn(this.store.peek(key)), more, limits, runtimeOf(this.store).wall());
     // No count lasts longer.
@@ -34,18 +34,11 @@ export class ExactCounts {
     if (known.next === undefined || ttl <= 0) return known.answer;
     if (this.isSilent && this.waiting > 0) throw new ClusterError('CLUSTER_CALL_TIMEOUT', SILENT);
     const written = this.write(key, limits, ttl, more);
-    let timer: Cancel | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = runtimeOf(this.store).after(WAIT_MS, () => {
-        this.isSilent = true;
-        reject(new LateCountError(written));
-      });
-    });
-    try {
-      return await Promise.race([late, written]);
-    } finally {
-      timer?.();
-    }
+    const late = (): Error => {
+      this.isSilent = true;
+      return new LateCountError(written);
+    };
+    return within(WAIT_MS, written, late, runtimeOf(this.store));
   }
 
   private async write(key: string, limits: Limits, ttl: number, more: readonly Count[]): Promise<Answer> {

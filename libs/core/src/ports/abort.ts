@@ -75,16 +75,26 @@ export function orAborted<Result>(work: PromiseLike<Result>, signal: AbortSignal
  * Sends a request with a signal that aborts after `ms`, or as soon as one of the given signals does. Rejects then. `who`
  * is the name of the system in the error.
  */
-export async function answerWithin<Answer>(
+export function answerWithin<Answer>(
   ms: number,
   who: string,
   request: (signal: AbortSignal) => Promise<Answer>,
   signals: readonly AbortSignal[] = [],
   runtime: Runtime = NODE_RUNTIME,
 ): Promise<Answer> {
+  return requestWithin(ms, `${who} did not answer`, request, inBackground(runtime), signals);
+}
+
+/** Like `answerWithin`, with any timers. The error begins with `failure`. The time for which the event loop is blocked does not count. */
+export async function requestWithin<Answer>(
+  ms: number,
+  failure: string,
+  request: (signal: AbortSignal) => Promise<Answer>,
+  timers: Pick<Runtime, 'mono' | 'after'>,
+  signals: readonly AbortSignal[] = [],
+): Promise<Answer> {
   const timeout = new AbortController();
-  const expire = (): void => timeout.abort(new Error(`${who} did not answer within ${ms} ms`));
-  const callOff = afterWaiting(ms, expire, inBackground(runtime));
+  const callOff = afterWaiting(ms, () => timeout.abort(new Error(`${failure} within ${ms} ms`)), timers);
   const send = (signal: AbortSignal): Promise<Answer> => orAborted(request(signal), signal);
   try {
     // Most requests need no further signal, which takes time to create.

@@ -3,7 +3,7 @@
  * watch is closed and restarted. If the server no longer has the version (410), the list is read again. After
  * any other failure the copy is kept, and the request is retried later.
  */
-import { isRecord, pause } from '@nest-cluster/core/internal';
+import { growingDelay, isRecord, pause } from '@nest-cluster/core/internal';
 import type { KubernetesApi } from './kubernetes-api.js';
 import { errorOf, KubernetesApiError } from './api-error.js';
 
@@ -161,7 +161,7 @@ export class Reflector<Kept> {
 
   private waitMs(error?: KubernetesApiError): number {
     const { retryMinMs, retryMaxMs } = this.timing;
-    const backoff = Math.min(retryMinMs * 2 ** Math.min(this.failures++, 16), retryMaxMs);
+    const backoff = growingDelay(retryMinMs, this.failures++, retryMaxMs);
     return Math.max(error?.retryAfterMs ?? 0, backoff * (0.5 + this.api.runtime.random() / 2));
   }
 }

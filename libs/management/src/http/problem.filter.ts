@@ -1,6 +1,6 @@
 /** Converts every error of a management call to the documented format. */
 import { Catch, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';
-import { asError, TextLogger, stackOf } from '@nest-cluster/core/internal';
+import { asError, Once, stackOf, TextLogger } from '@nest-cluster/core/internal';
 import { answer, isAnswered, incomingOf, type HttpRequest, type HttpResponse } from './http.js';
 import { INTERNAL, Problem, problemOf } from './problem.js';
 import { accessOf } from './request-access.js';
@@ -9,7 +9,7 @@ import { mustClose } from './deferred-body.js';
 @Catch()
 export class ProblemFilter implements ExceptionFilter {
   private readonly logger = new TextLogger('ClusterManagement');
-  private hasAdvised = false;
+  private readonly advice = new Once();
 
   catch(error: unknown, host: ArgumentsHost): void {
     const http = host.switchToHttp();
@@ -31,8 +31,7 @@ export class ProblemFilter implements ExceptionFilter {
   }
 
   private adviseOnGuard(request: HttpRequest): void {
-    if (this.hasAdvised || accessOf(request) !== undefined) return;
-    this.hasAdvised = true;
+    if (accessOf(request) !== undefined || !this.advice.isFirst()) return;
     this.logger.warn(
       'a global guard of the application has refused a management call. Send the management token as X-Cluster-Token beside the ' +
         'credentials of the application, or exempt these routes with the option decorators: [Public()]',

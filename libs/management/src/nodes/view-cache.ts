@@ -5,7 +5,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { Cluster } from '@nest-cluster/core';
-import { NODE_RUNTIME, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
+import { NODE_RUNTIME, RUNTIME, settlesWithin, type Runtime } from '@nest-cluster/core/internal';
 import { NodeRpc } from '../peers/node-rpc.js';
 import { readReport } from './node-report.js';
 import { OwnView } from './own-view.js';
@@ -65,11 +65,7 @@ export class ViewCache {
   private async waitForRound(): Promise<void> {
     if (this.round === undefined) return;
     const left = this.askedAt + WAIT_MS - this.runtime.mono();
-    if (left <= 0) return;
-    let timer: Cancel | undefined;
-    const timeout = new Promise<void>((resolve) => (timer = this.runtime.after(left, resolve)));
-    await Promise.race([this.round, timeout]);
-    timer?.();
+    if (left > 0) await settlesWithin(left, this.round, this.runtime);
   }
 
   private forget(): void {

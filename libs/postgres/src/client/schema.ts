@@ -6,7 +6,7 @@
  * the schemas that it has not chosen.
  */
 import { hash } from 'node:crypto';
-import { monotonicMs, TextLogger } from '@nest-cluster/core/engine';
+import { growingDelay, monotonicMs, TextLogger } from '@nest-cluster/core/engine';
 import { isSchemaName, type PostgresSettings } from '../settings.js';
 import type { Database } from './database.js';
 import { leaveStandby } from './errors.js';
@@ -76,7 +76,8 @@ export class Schema {
   private hasSeenNeighbours = false;
   private choice: Promise<ChosenSchema> | undefined;
   private reviewedAt = Infinity;
-  private reviewMs = REVIEW_MS.min;
+  /** The number of reviews in a row that have found no split. */
+  private calmReviews = 0;
   private split: string | undefined;
 
   constructor(
@@ -108,7 +109,8 @@ export class Schema {
 
   /** Looks into the other schemas again after a while. Never rejects. */
   async review(): Promise<void> {
-    if (monotonicMs() - this.reviewedAt < this.reviewMs) return;
+    if (monotonicMs() - this.reviewedAt < growingDelay(REVIEW_MS.min, this.calmReviews, REVIEW_MS.max))
+      return;
     this.reviewedAt = monotonicMs();
     try {
       const { name } = await this.choose();
@@ -117,7 +119,7 @@ export class Schema {
       const others = [this.own, ...this.fallbacks].filter((other) => other !== name);
       const other = (await this.survey(others)).find(({ hasCluster }) => hasCluster);
       const split = other && `this node uses the schema ${name}, but ${this.describeSplit(name, other.name)}`;
-      this.reviewMs = split ? REVIEW_MS.min : Math.min(2 * this.reviewMs, REVIEW_MS.max);
+      this.calmReviews = split ? 0 : this.calmReviews + 1;
       if (split !== this.split) this.reportSplit((this.split = split));
     } catch {
       // Repeated later. Other statements report an outage.

@@ -10,6 +10,7 @@ import type { ContactRegistry, EnginePacket, PubSub } from '@nest-cluster/core';
 import {
   BACKGROUND_RUNTIME,
   EntryPubSub,
+  Once,
   orAborted,
   pause,
   TextLogger,
@@ -66,7 +67,7 @@ export class PostgresPubSub implements PubSub {
   private readonly sql: ReturnType<typeof statements>;
   private readonly id = randomUUID();
   private channels = { secret: '', names: new Map<string, string>() };
-  private hasWarned = false;
+  private readonly warning = new Once();
 
   constructor(
     private readonly database: Database,
@@ -158,8 +159,7 @@ export class PostgresPubSub implements PubSub {
   }
 
   private warnOfPolling(): void {
-    if (this.hasWarned) return;
-    this.hasWarned = true;
+    if (!this.warning.isFirst()) return;
     new TextLogger('ClusterPostgres').warn(
       'messages and changes arrive up to 250 ms late, or 1 s after a quiet time, because this node does not listen through a pooler, a proxy or a wrapped client: set listenUrl (CLUSTER_POSTGRES_LISTEN_URL) to the address of the server itself, or of a pooler in session mode',
     );

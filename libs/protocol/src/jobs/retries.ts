@@ -1,4 +1,5 @@
 /** Whether a tick gets another attempt, when that is due, and whether it must run alone (C15, C16). */
+import { growingDelay } from '../growing-delay.js';
 import type { CronRecord, StoredRun, JobDecision, JobPlan, Lapse, RunEnd } from './cron-record.js';
 import { ATTEMPTS, isTooLate, ON_TIME_MS, restartLateness } from './lateness.js';
 import { hasBegun, hasDelay, isRecurring, isWithdrawn, wasPostponed } from './states.js';
@@ -145,8 +146,7 @@ function findNextTick({ schedule }: JobPlan, { upTo, nextAt }: CronRecord): numb
 }
 
 function backoffOf({ backoffMs = 0 }: JobPlan, attempts: number): number {
-  const doubled = backoffMs * 2 ** Math.min(attempts - 1, 32);
-  return Math.max(backoffMs, Math.min(doubled, BACKOFF_MAX_MS));
+  return Math.max(backoffMs, growingDelay(backoffMs, attempts - 1, BACKOFF_MAX_MS));
 }
 
 function sumBackoffs(plan: JobPlan): number {

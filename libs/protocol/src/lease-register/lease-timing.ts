@@ -1,4 +1,5 @@
 /** Times for the election, derived from the duration of the lease. */
+import { growingDelay } from '../growing-delay.js';
 import { CLOCK_DRIFT } from '../instant.js';
 
 /** Times for the election, in milliseconds. */
@@ -77,6 +78,6 @@ export function pauseMs(
   askedMs: number | undefined,
   random: () => number,
 ): number {
-  const backoff = Math.min(retryMinMs * 2 ** Math.min(failures, 16), retryMaxMs);
+  const backoff = growingDelay(retryMinMs, failures, retryMaxMs);
   return Math.max(Math.min(askedMs ?? 0, retryAfterMaxMs), backoff * (0.5 + random() / 2));
 }

@@ -13,14 +13,15 @@ import type {
 import {
   BACKGROUND_RUNTIME,
   ChangeFollower,
-  type ChangePage,
   decodeNotice,
   encodeNotice,
   messageOf,
+  Once,
   pause,
+  TextLogger,
   withOwnSignal,
   WriteBatches,
-  TextLogger,
+  type ChangePage,
 } from '@nest-cluster/core/engine';
 import type { RedisAccess } from '../connection.js';
 import { RedisMemory } from './redis-memory.js';
@@ -98,7 +99,7 @@ export class RedisStoreEngine implements EngineSpace {
   private hasReplicas = false;
   /** The server writes each change to a log on its disk (`appendonly`). Undefined if it does not tell. */
   private isLogged: boolean | undefined = true;
-  private readonly warned = new Set<string>();
+  private readonly warnings = new Once<string>();
 
   constructor(
     private readonly connection: RedisAccess,
@@ -354,9 +355,7 @@ export class RedisStoreEngine implements EngineSpace {
   }
 
   private warn(text: string): void {
-    if (this.warned.has(text)) return;
-    this.warned.add(text);
-    new TextLogger('ClusterRedis').warn(text);
+    if (this.warnings.isFirst(text)) new TextLogger('ClusterRedis').warn(text);
   }
 }
 

@@ -8,9 +8,9 @@
  */
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { ClusterStrategy, ContactPoint, StrategyContext } from '@nest-cluster/core';
-import { parseContactPoint } from '@nest-cluster/core/internal';
+import { NODE_RUNTIME, parseContactPoint, settlesWithin } from '@nest-cluster/core/internal';
 import { optionalTests } from './optional-test.js';
-import { eventually, runner, settlesWithin, turn } from './suite.js';
+import { eventually, runner, turn } from './suite.js';
 
 /** A strategy with its environment. Created for each test. */
 export interface StrategyRig {
@@ -128,7 +128,7 @@ export function strategyConformance(
         await turn(delayMs);
         aborter.abort();
         ok(
-          await settlesWithin(ABORT_MS, answer),
+          await settlesWithin(ABORT_MS, answer, NODE_RUNTIME),
           `discover did not settle within ${ABORT_MS} ms after the abort`,
         );
       }
@@ -178,7 +178,7 @@ export function strategyConformance(
       await outage.begin();
       let thrown: unknown;
       const answer = discover(2_000).catch((error: unknown) => (thrown = error));
-      ok(await settlesWithin(2_000 + ABORT_MS, answer), 'discover hangs');
+      ok(await settlesWithin(2_000 + ABORT_MS, answer, NODE_RUNTIME), 'discover hangs');
       const isClear = thrown === undefined || hasMessage(thrown);
       ok(isClear, 'what it rejects with is an Error with a message');
       await outage.end();

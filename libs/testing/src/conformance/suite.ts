@@ -42,18 +42,3 @@ export async function eventually<T>(
 export function turn(ms: number): Promise<void> {
   return new Promise((resolve) => void setTimeout(resolve, ms));
 }
-
-/** True if the promise resolves or rejects in time. */
-export async function settlesWithin(ms: number, promise: Promise<unknown>): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const settled = promise.then(
-    () => true,
-    () => true,
-  );
-  const late = new Promise<boolean>((resolve) => (timer = setTimeout(() => resolve(false), ms)));
-  try {
-    return await Promise.race([settled, late]);
-  } finally {
-    clearTimeout(timer);
-  }
-}

@@ -1,4 +1,5 @@
 /** Writes the changes that calls of the application make, in their order. It knows whether a call comes from a hook or a run. */
+import { Once } from '../../ports/once.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { afterFences } from '../leadership/current-work.js';
 import { LoopBudget } from '../loop-budget.js';
@@ -24,7 +25,7 @@ export type Call<Result> = () => Promise<Result>;
 export class CallWriter {
   readonly budget: LoopBudget;
   readonly order: CallOrder;
-  private hasExplainedWait = false;
+  private readonly waitWarning = new Once();
 
   constructor(
     private readonly jobs: CronJobs,
@@ -93,12 +94,10 @@ export class CallWriter {
         const code = codeOf(error);
         const isEarly = NOT_YET.includes(code) || (awaitsEngine && code === 'CLUSTER_STORE_UNAVAILABLE');
         if (!isEarly || runtime.mono() >= deadline || this.node.shutdown.hasBegun) throw error;
-        if (!this.hasExplainedWait && runtime.mono() >= since + USUAL_MS) {
-          this.hasExplainedWait = true;
+        if (runtime.mono() >= since + USUAL_MS && this.waitWarning.isFirst())
           new TextLogger('ClusterCrons').warn(
             `the start waits up to five minutes until the cluster can store ${idOf(key)}: ${messageOf(error)}`,
           );
-        }
         const { gate } = this.node;
         const lacking = code === 'CLUSTER_NO_LEADER' ? 'leader' : 'store';
         if (gate.has(lacking)) await new Promise<void>((resolve) => runtime.after(RETRY_MS, resolve));

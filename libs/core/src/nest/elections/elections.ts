@@ -4,6 +4,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority, ELECTIONS, ownerOf, SESSIONS, type NodeInfo } from '@nest-cluster/protocol';
 import type { LeadershipProvider, LeadershipSelf } from '../../ports/leadership-provider.js';
+import { Once } from '../../ports/once.js';
 import { messageOf, stackOf } from '../../ports/unknown-value.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { Cluster } from '../cluster.js';
@@ -33,7 +34,7 @@ const CLOSE_MS = 1_000;
 export class Elections {
   private readonly logger = new TextLogger('ClusterLeadership');
   private current: ElectionDriver | undefined;
-  private hasWarned = false;
+  private readonly warning = new Once();
 
   constructor(
     @Inject(Decisions) private readonly decisions: Decisions,
@@ -150,9 +151,8 @@ export class Elections {
       role,
     );
     void leadership.start(provider, self);
-    if (this.leadership.guarantee !== 'best-effort' || this.hasWarned) return;
-    this.hasWarned = true;
-    this.logger.warn(leadership.refusal().message);
+    if (this.leadership.guarantee === 'best-effort' && this.warning.isFirst())
+      this.logger.warn(leadership.refusal().message);
   }
 
   private isStarting(name: string): boolean {

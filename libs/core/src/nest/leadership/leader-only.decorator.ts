@@ -8,6 +8,7 @@
  */
 import { Inject, Optional, UseGuards } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
+import { Once } from '../../ports/once.js';
 import { traced } from '../tracing/traced.js';
 import { ClusterLeadership, type TimerCalls } from './cluster-leadership.js';
 import { LeaderOnlyGuard } from './leader-only.guard.js';
@@ -153,7 +154,7 @@ function guard(
   forward: ForwardSubscription | undefined,
   declared: () => number,
 ): Method {
-  let hasWarned = false;
+  const warning = new Once();
   let origin: ReturnType<typeof originOf> | undefined;
   const runAtOwner = async (instance: object, given: unknown[], namer: Method): Promise<unknown> => {
     const election = namer.apply(instance, given);
@@ -214,10 +215,8 @@ function guard(
       const refused = Promise.reject(refusal);
       return leadership instanceof Leadership ? leadership.turn.spend(refused) : refused;
     }
-    if (leadership === undefined && !hasWarned) {
-      hasWarned = true;
+    if (leadership === undefined && warning.isFirst())
       new TextLogger('ClusterLeadership').warn(`${refusal.message}. It is skipped`);
-    }
     return undefined;
   };
   return guarded;

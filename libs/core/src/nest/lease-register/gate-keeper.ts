@@ -1,7 +1,8 @@
 /** Keeps the gate for new names of one server open (L21). `NameGate` decides. */
 import { leaseTiming, NameGate } from '@nest-cluster/protocol';
 import type { LeaseRegister } from '../../ports/lease-register.js';
-import { pause, type BackgroundRuntime } from '../../ports/runtime.js';
+import { repeatRounds } from '../../ports/regular-task.js';
+import type { BackgroundRuntime } from '../../ports/runtime.js';
 import { requestInTime } from './request-in-time.js';
 
 export async function keepGate(
@@ -20,5 +21,5 @@ export async function keepGate(
     return written !== 'conflict' && written.era === step.change.era ? 0 : renewMs;
   };
   // The candidates report the failures of the same server.
-  while (!closing.aborted) await pause(await review().catch(() => renewMs), closing, runtime);
+  await repeatRounds(closing, runtime, () => review().catch(() => renewMs));
 }

@@ -1,8 +1,10 @@
 /**
- * Sends the requests of all elections by name of a node together, one batch at a time (L17). Each keeps its own record and its own
- * condition, so a node that sends them one by one can take part in the same election. A lease counts from before its request waits here (L1).
+ * Sends the requests of all elections by name of a node together, one batch at a time, so that their number costs no further round trips
+ * (L17). Each keeps its own record and its own condition, so a node that sends them one by one can take part in the same election. A lease
+ * counts from before its request waits here, so its holder never believes in it for longer than the server does (L1).
  */
 import type { LeaseChange } from '@nest-cluster/protocol';
+import { BatchQueue } from '../../ports/batch-queue.js';
 import type { ElectionRecords, LeaseRequest, LeaseState } from '../../ports/lease-register.js';
 import type { BackgroundRuntime } from '../../ports/runtime.js';
 import { requestInTime } from './request-in-time.js';
@@ -21,9 +23,11 @@ interface Waiting extends LeaseRequest {
 }
 
 export class LeaseBatches {
-  private waiting: Waiting[] = [];
-  /** A batch is being gathered, or is on its way. */
-  private isBusy = false;
+  private readonly queue = new BatchQueue<Waiting>(
+    // A later turn of the event loop could come after a block of the application.
+    () => Promise.resolve(),
+    () => this.sendBatch(),
+  );
 
   constructor(
     private readonly exchange: Exchange,
@@ -33,31 +37,14 @@ export class LeaseBatches {
 
   /** The request is not sent after its signal has aborted. */
   send(request: LeaseRequest, signal: AbortSignal): Promise<LeaseState | 'conflict'> {
-    return new Promise((resolve, reject) => {
-      this.waiting.push({ ...request, signal, resolve, reject });
-      this.gather();
-    });
+    return new Promise((resolve, reject) => this.queue.add({ ...request, signal, resolve, reject }));
   }
 
-  private gather(): void {
-    if (this.isBusy || this.waiting.length === 0) return;
-    this.isBusy = true;
-    // A later turn of the event loop could come after a block of the application.
-    void Promise.resolve().then(() => this.sendBatch(this.takeBatch()));
-  }
-
-  private takeBatch(): readonly Waiting[] {
-    const batch = new Map<string, Waiting>();
-    const rest: Waiting[] = [];
-    for (const each of this.waiting)
-      if (each.signal.aborted) each.reject(each.signal.reason);
-      else if (batch.size >= BATCH_MAX || batch.has(each.election)) rest.push(each);
-      else batch.set(each.election, each);
-    this.waiting = rest;
-    return [...batch.values()];
-  }
-
-  private async sendBatch(batch: readonly Waiting[]): Promise<void> {
+  private async sendBatch(): Promise<void> {
+    const batch = this.queue.takeBatch(
+      ({ election }) => election,
+      (_, others) => others < BATCH_MAX,
+    );
     const isLarge = batch.filter(({ change }) => isRenewal(change)).length > ANNOUNCED_MAX;
     const requests = batch.map(({ election, change }) => ({
       election,
@@ -77,8 +64,6 @@ export class LeaseBatches {
     } catch (error) {
       for (const { reject } of batch) reject(error);
     }
-    this.isBusy = false;
-    this.gather();
   }
 }
 

@@ -1,4 +1,5 @@
 /** Logs each limit of a guarantee once. Limits may appear later, for example when a server gets a replica. */
+import { Once } from '../../ports/once.js';
 import { TextLogger } from '../text-logger.js';
 
 /** A system with a guarantee, such as a `LeaseServer` or a `StoreEngine`. */
@@ -8,7 +9,7 @@ interface Guaranteed {
 }
 
 export class LimitLog {
-  private readonly logged = new Set<string>();
+  private readonly logged = new Once<string>();
   private readonly logger: TextLogger;
 
   constructor(
@@ -20,10 +21,8 @@ export class LimitLog {
   }
 
   note({ guarantee = 'engine', limits = [] }: Guaranteed): void {
-    for (const limit of limits) {
-      if (this.logged.has(limit)) continue;
-      this.logged.add(limit);
-      this.logger.log(`the guarantee of ${this.subject} is ${guarantee}, with a limit: ${limit}`);
-    }
+    for (const limit of limits)
+      if (this.logged.isFirst(limit))
+        this.logger.log(`the guarantee of ${this.subject} is ${guarantee}, with a limit: ${limit}`);
   }
 }

@@ -8,6 +8,7 @@ import {
   type OnModuleDestroy,
   type OnModuleInit,
 } from '@nestjs/common';
+import { Once } from '../../ports/once.js';
 import { TextLogger } from '../text-logger.js';
 
 type Hook = 'onModuleInit' | 'onApplicationBootstrap' | 'onModuleDestroy';
@@ -16,7 +17,7 @@ type OwnModule = 'ClusterStartModule' | 'ClusterModule' | 'ClusterDrainModule';
 @Injectable()
 export class HookOrder implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy {
   private readonly calls = new Set<`${OwnModule}.${Hook}`>();
-  private hasWarned = false;
+  private readonly warning = new Once();
 
   noteCall(module: OwnModule, hook: Hook): void {
     this.calls.add(`${module}.${hook}`);
@@ -43,8 +44,7 @@ export class HookOrder implements OnModuleInit, OnApplicationBootstrap, OnModule
   }
 
   private warnOnce(hook: Hook, place: string): void {
-    if (this.hasWarned) return;
-    this.hasWarned = true;
+    if (!this.warning.isFirst()) return;
     new TextLogger('Cluster').warn(
       `Nest has called ${hook} of ClusterModule ${place}, so this version of Nest orders its lifecycle hooks in a way that ` +
         'nest-cluster does not know. A hook that uses the cluster may hang or fail, and jobs may run before the start has ended or ' +

@@ -1,6 +1,7 @@
 /** Reads the options of calls, decorators and adapters in the same way as those of the module. */
 import { ClusterError } from '@nest-cluster/protocol';
 import { didYouMean } from '../../ports/nearest-name.js';
+import { Once } from '../../ports/once.js';
 import { shorten } from '../../ports/printable.js';
 import { flagOf, choiceOf, namesMonths, numberOf } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';
@@ -10,7 +11,7 @@ import { TextLogger } from '../text-logger.js';
 const LINES_MAX = 1_000;
 
 const logger = new TextLogger('Cluster');
-const logged = new Set<string>();
+const lines = new Once<string>(LINES_MAX);
 
 /** The compiler demands each option of the type here, and no other. */
 export type Names<Options> = Readonly<Record<keyof Options, true>>;
@@ -31,7 +32,7 @@ export function noteUnknown(call: string, options: unknown, known: readonly stri
       `the options of ${call} are no object; pass an object with ${known.join(', ')}`,
     );
   for (const name in options) {
-    if (known.includes(name) || options[name] === undefined || !isNew(`${call} ${name}`)) continue;
+    if (known.includes(name) || options[name] === undefined || !lines.isFirst(`${call} ${name}`)) continue;
     const hint = hints?.get(name);
     const advice = hint === undefined ? didYouMean(name, known) : `; ${hint}`;
     logger.warn(`${name} has no effect: it is not an option of ${call}${advice}`);
@@ -84,7 +85,7 @@ export function explainShortHistory(name: string, value: unknown): string | unde
 /** Logs that line once. */
 export function noteShortHistory(name: string, value: unknown): void {
   const shortHistory = explainShortHistory(name, value);
-  if (shortHistory && isNew(shortHistory)) logger.warn(shortHistory);
+  if (shortHistory && lines.isFirst(shortHistory)) logger.warn(shortHistory);
 }
 
 /** Throws unless the option is a duration within these bounds. */
@@ -92,10 +93,4 @@ export function checkedMs(name: string, value: unknown, min: number, max: number
   const ms = readMs(name, value);
   if (ms >= min && ms <= max) return ms;
   throw invalidOption(name, value, `a number of milliseconds from ${min} to ${max}`);
-}
-
-function isNew(line: string): boolean {
-  if (logged.has(line) || logged.size >= LINES_MAX) return false;
-  logged.add(line);
-  return true;
 }

@@ -1,4 +1,5 @@
 /** Warns once if the calls of this node keep missing their turns. They then fall far below their limit, and nothing fails (Z3). */
+import { Once } from '../../ports/once.js';
 import { shorten } from '../../ports/printable.js';
 import { TextLogger } from '../text-logger.js';
 
@@ -12,18 +13,18 @@ export class MissedTurns {
   private missedAt = -Infinity;
   private misses = 0;
   private met = 0;
-  private hasWarned = false;
+  private readonly warning = new Once();
 
   noteMet(): void {
     this.met++;
   }
 
   noteMissed(key: string, mono: number): void {
-    if (this.hasWarned || mono < this.missedAt + TOGETHER_MS) return;
+    if (mono < this.missedAt + TOGETHER_MS) return;
     if (mono > this.since + PATTERN.withinMs) [this.since, this.misses, this.met] = [mono, 0, 0];
     this.missedAt = mono;
     if (++this.misses < PATTERN.misses || this.met >= PATTERN.metPerMiss * this.misses) return;
-    this.hasWarned = true;
+    if (!this.warning.isFirst()) return;
     new TextLogger('ClusterRateLimiter').warn(
       `calls keep missing their turns of the rate limit ${shorten(key)}, because this process is busy, so they fall below the limit. Set or raise its burst`,
     );

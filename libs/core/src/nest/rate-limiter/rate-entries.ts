@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, RATE_PREFIX, STORE_DEFAULTS } from '@nest-cluster/protocol';
+import { Once } from '../../ports/once.js';
 import { inBackground } from '../../ports/runtime.js';
 import { codeOf, isRecord, messageOf } from '../../ports/unknown-value.js';
 import { WaitClock } from '../../ports/wait-clock.js';
@@ -47,7 +48,7 @@ export class RateEntries {
   private readonly logger = new TextLogger('ClusterRateLimiter');
   /** True from a failed write until the cluster answers again. Calls with `localLimit` do not wait for it meanwhile. */
   private isAlone = false;
-  private hasWarned = false;
+  private readonly warning = new Once();
   /** How long the last writes took, in milliseconds. */
   private writeMs = 0;
   private readonly waits: WaitClock;
@@ -93,9 +94,8 @@ export class RateEntries {
       await this.changeState(key, (state) => reserve(state, this.clock.now()));
     } catch (error) {
       if (localRate === undefined || !isUndecided(error)) throw error;
-      if (!this.hasWarned)
+      if (this.warning.isFirst())
         this.logger.warn(`this node counts the rate limits with localLimit alone: ${messageOf(error)}`);
-      this.hasWarned = true;
       if (!this.isAlone) this.probeCluster(key);
       this.reserveAlone(key, localRate, reserve);
     }
@@ -154,8 +154,7 @@ export class RateEntries {
     );
     await this.waits.waitFor(writing);
     this.writeMs = Math.max(this.waits.mono() - since, this.writeMs / 2);
-    if (this.hasWarned) this.logger.log('the cluster decides the rate limits again');
-    this.hasWarned = false;
+    if (this.warning.reset()) this.logger.log('the cluster decides the rate limits again');
   }
 
   /** It ends with the node at the latest, whose store then fails with another error. */

@@ -4,6 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { emptyRecord, type CronRecord } from '@nest-cluster/protocol';
+import { Once } from '../../ports/once.js';
 import { inBackground, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
@@ -26,7 +27,7 @@ export class HoldRecord {
   private timer: Cancel | undefined;
   private since: number | undefined;
   private isWriting = false;
-  private hasFailed = false;
+  private readonly warning = new Once();
 
   constructor(
     @Inject(RecordCache) private readonly records: RecordCache,
@@ -62,13 +63,12 @@ export class HoldRecord {
         ...emptyRecord({ expression: '', timeZone: 'UTC', schedule: null }, now),
         pausedAt: Math.min(since, this.findStart(since - JOIN_MS, record)),
       }));
-      this.hasFailed = false;
+      this.warning.reset();
     } catch (error) {
-      if (!this.hasFailed)
+      if (this.warning.isFirst())
         new TextLogger('ClusterCrons').warn(
           `the time for which jobs have waited cannot be recorded yet: ${messageOf(error)}`,
         );
-      this.hasFailed = true;
     } finally {
       this.isWriting = false;
     }

@@ -6,6 +6,7 @@ import { hash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { StoreValue } from '../../planes/index.js';
+import { repeatOnConflict } from '../../ports/repeat-on-conflict.js';
 import { Decisions } from '../coordination/decisions.js';
 import { EngineRecords } from '../crons/storing/engine-records.js';
 import type { StoredRecord } from '../crons/storing/keys-and-encoding.js';
@@ -63,15 +64,15 @@ export class ListenerRecords {
 
   /** Takes one request, unless another node has changed the record. `update` is then called again. */
   async change(key: string, update: Update): Promise<void> {
-    let stored = this.known.get(key);
-    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
+    const last = await repeatOnConflict(CONFLICTS_MAX, this.known.get(key), async (stored) => {
       const value = update(valueOf(stored));
-      if (value === undefined || (value === null && stored === undefined)) return;
-      const { type, register } = await this.store.write(key, value, stored?.revision, 'call');
-      stored = this.keep(key, register);
-      if (type === 'done') return;
-    }
-    throw new ClusterError('CLUSTER_BUSY', `too many nodes change ${key} at once; nothing was written`);
+      if (value === undefined || (value === null && stored === undefined)) return undefined;
+      const written = await this.store.write(key, value, stored?.revision, 'call');
+      this.keep(key, written.register);
+      return written;
+    });
+    if (last?.type === 'conflict')
+      throw new ClusterError('CLUSTER_BUSY', `too many nodes change ${key} at once; nothing was written`);
   }
 
   private keep(key: string, stored: StoredRecord | undefined): StoredRecord | undefined {

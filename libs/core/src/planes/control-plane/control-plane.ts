@@ -4,6 +4,7 @@
  */
 import {
   ClusterError,
+  growingDelay,
   type Address,
   type Eagerness,
   type Incarnation,
@@ -58,7 +59,7 @@ export class SupervisedPlane implements ControlPlane {
   private term = 0;
   private lastContacts: readonly Address[] = [];
   private replacement: Cancel | undefined;
-  private replaceMs = REPLACE_MIN_MS;
+  private replacements = 0;
   private closing: Promise<void> | undefined;
 
   constructor(
@@ -205,14 +206,14 @@ export class SupervisedPlane implements ControlPlane {
     if (this.term !== 0)
       this.emit({ type: 'leadershipLost', token: this.term, reason: 'controlPlaneFailed' });
     for (const event of eventsBetween(before, this.latest, 'failed')) this.emit(event);
-    if (this.runtime.mono() - this.openedAt > HEALTHY_MS) this.replaceMs = REPLACE_MIN_MS;
+    if (this.runtime.mono() - this.openedAt > HEALTHY_MS) this.replacements = 0;
     this.replaceLater(cause, known(before));
   }
 
   private replaceLater(cause: Error, addresses: readonly Address[]): void {
     if (this.phase === 'closed') return;
-    this.replacement = this.runtime.after(this.replaceMs, () => void this.replace(cause, addresses));
-    this.replaceMs = Math.min(this.replaceMs * 2, REPLACE_MAX_MS);
+    const delayMs = growingDelay(REPLACE_MIN_MS, this.replacements++, REPLACE_MAX_MS);
+    this.replacement = this.runtime.after(delayMs, () => void this.replace(cause, addresses));
   }
 
   private async replace(cause: Error, addresses: readonly Address[]): Promise<void> {

@@ -7,6 +7,7 @@
  */
 import {
   ClusterError,
+  growingDelay,
   isObserver,
   type Incarnation,
   type NodeEvent,
@@ -170,11 +171,11 @@ export class DataPlane {
     const runtime = runtimeOf(this.config);
     const deadline = runtime.mono() + timeoutMs;
     this.isHandedOver = false;
-    for (let pauseMs = 5; ; pauseMs = Math.min(2 * pauseMs, 250)) {
+    for (let pauses = 0; ; pauses++) {
       this.current?.replica.feed({ type: 'handOver' });
       if (this.isHandedOver || this.current === undefined) return true;
       if (runtime.mono() >= deadline) return false;
-      await new Promise<void>((resolve) => runtime.after(pauseMs, resolve));
+      await new Promise<void>((resolve) => runtime.after(growingDelay(5, pauses, 250), resolve));
     }
   }
 

@@ -1,4 +1,5 @@
 /** Waits until everything that this node has queued for its peers is sent. */
+import { yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 
 /** Maximum time that peers that do not read can delay a shutdown, in milliseconds. */
@@ -15,7 +16,7 @@ export async function flushed(backlog: () => number, timeoutMs: number, runtime:
   let least = Infinity;
   let giveUpAt = deadline;
   // Messages of this turn of the event loop are queued at its end.
-  await new Promise<void>((resolve) => runtime.soon(resolve));
+  await yieldToLoop(runtime);
   for (;;) {
     const left = backlog();
     if (left < least) giveUpAt = Math.min(deadline, runtime.mono() + STALL_MS);

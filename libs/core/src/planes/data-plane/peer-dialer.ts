@@ -2,7 +2,13 @@
  * Dials the live members. The address is the host of their control plane and the data port that they
  * advertise. The younger node dials first, because the older one is sure to listen already.
  */
-import { secondDialAt, type Address, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
+import {
+  growingDelay,
+  secondDialAt,
+  type Address,
+  type Incarnation,
+  type NodeInfo,
+} from '@nest-cluster/protocol';
 import { contactPoint, parseContactPoint } from '../../ports/contact-point.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { DialFailure } from '../../ports/transport.js';
@@ -19,7 +25,8 @@ interface Wanted {
   readonly node: NodeInfo;
   readonly address: Address;
   isLinked: boolean;
-  waitMs: number;
+  /** The number of dials since its last link. */
+  dials: number;
   dialAt: number;
   /** It is the member's turn to dial. */
   isSecond: boolean;
@@ -52,7 +59,7 @@ export class PeerDialer {
       node,
       address,
       isLinked,
-      waitMs: REDIAL_MIN_MS,
+      dials: 0,
       dialAt: 0,
       isSecond,
       missedAt,
@@ -85,7 +92,7 @@ export class PeerDialer {
     const peer = this.wanted.get(incarnation);
     if (peer === undefined) return;
     peer.isLinked = true;
-    peer.waitMs = REDIAL_MIN_MS;
+    peer.dials = 0;
   }
 
   closed(incarnation: Incarnation): void {
@@ -93,7 +100,8 @@ export class PeerDialer {
     if (peer === undefined) return;
     peer.isLinked = peer.isSecond = false;
     peer.missedAt = this.runtime.mono();
-    peer.dialAt = this.runtime.mono() + peer.waitMs * this.runtime.random();
+    peer.dialAt =
+      this.runtime.mono() + growingDelay(REDIAL_MIN_MS, peer.dials, REDIAL_MAX_MS) * this.runtime.random();
     this.check();
   }
 
@@ -101,13 +109,15 @@ export class PeerDialer {
     for (const peer of this.wanted.values()) {
       if (peer.address !== address || peer.isLinked || peer.isSecond) continue;
       // A single dial also fails if the main thread of this node was blocked during the handshake.
-      const isRepeated = peer.waitMs > REDIAL_MIN_MS;
+      const isRepeated = peer.dials > 0;
       if (isRepeated && this.runtime.mono() - peer.missedAt >= UNREACHABLE_MS) {
         peer.missedAt = Infinity;
         this.unreachable(peer.node, address, failure);
       }
-      peer.dialAt = this.runtime.mono() + peer.waitMs * (0.5 + this.runtime.random() / 2);
-      peer.waitMs = Math.min(peer.waitMs * 2, REDIAL_MAX_MS);
+      peer.dialAt =
+        this.runtime.mono() +
+        growingDelay(REDIAL_MIN_MS, peer.dials, REDIAL_MAX_MS) * (0.5 + this.runtime.random() / 2);
+      peer.dials++;
     }
     this.check();
   }

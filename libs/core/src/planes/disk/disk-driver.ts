@@ -9,7 +9,7 @@
  *   rewriting   working, failed       the users write their whole state to a new file
  *   closed
  */
-import { bucketOf } from '@nest-cluster/protocol';
+import { bucketOf, growingDelay } from '@nest-cluster/protocol';
 import type { Disk, DiskBatch, DiskDone, DiskLoad, DiskRow, DiskRows, DiskTable } from '../../ports/disk.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { DiskHandle, DiskUser, DiskWriter } from './disk-handle.js';
@@ -43,7 +43,7 @@ export class DiskDriver implements DiskHandle {
   private isChecking = false;
   private isCheckDue = false;
   private failuresInRow = 0;
-  private retryMs = RETRY_MS.first;
+  private retries = 0;
   private cancelRetry: Cancel | undefined;
 
   /** `changed` is called when `failure` was set or cleared. */
@@ -206,7 +206,7 @@ export class DiskDriver implements DiskHandle {
         this.state = 'working';
         this.failure = undefined;
         this.failuresInRow = 0;
-        this.retryMs = RETRY_MS.first;
+        this.retries = 0;
         for (const user of this.users) user.recovered();
         this.changed();
       },
@@ -249,8 +249,8 @@ export class DiskDriver implements DiskHandle {
   private retryLater(): void {
     this.cancelRetry?.();
     if (this.users.size === 0) return;
-    this.cancelRetry = this.runtime.after(this.retryMs, () => {
-      this.retryMs = Math.min(2 * this.retryMs, RETRY_MS.max);
+    this.cancelRetry = this.runtime.after(growingDelay(RETRY_MS.first, this.retries, RETRY_MS.max), () => {
+      this.retries++;
       this.beginFile();
     });
   }

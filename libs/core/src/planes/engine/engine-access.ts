@@ -4,6 +4,7 @@ import {
   EngineLocks,
   EngineMembers,
   EnginePackets,
+  growingDelay,
   MeshFence,
   type EntryAnswer,
   type EntryRequest,
@@ -11,7 +12,8 @@ import {
 } from '@nest-cluster/protocol';
 import { answerWithin, withOwnSignal } from '../../ports/abort.js';
 import type { EngineConnection } from '../../ports/cluster-engine.js';
-import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
+import { repeatRounds } from '../../ports/regular-task.js';
+import { inBackground, type Runtime } from '../../ports/runtime.js';
 import type { StoreEngine } from '../../ports/store-engine.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import { RequestTimeouts } from '../request-timeouts.js';
@@ -148,13 +150,14 @@ export class EngineAccess {
   ): Promise<void> {
     const { runtime } = this;
     const { signal } = this.ending;
-    for (let pauseMs = ENGINE_RETRY_MS; !signal.aborted; pauseMs = Math.min(2 * pauseMs, RETRY_MAX_MS)) {
+    let retries = 0;
+    await repeatRounds(signal, runtime, async () => {
       const since = runtime.mono();
       await withOwnSignal(signal, run).catch((error: unknown) => this.reportFailure(task, error));
       ended();
-      if (runtime.mono() > since + RETRY_MAX_MS) pauseMs = ENGINE_RETRY_MS;
-      await pause((pauseMs * (1 + runtime.random())) / 2, signal, runtime);
-    }
+      if (runtime.mono() > since + RETRY_MAX_MS) retries = 0;
+      return (growingDelay(ENGINE_RETRY_MS, retries++, RETRY_MAX_MS) * (1 + runtime.random())) / 2;
+    });
   }
 
   reportSuccess(task: EngineTask): void {

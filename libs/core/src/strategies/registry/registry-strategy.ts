@@ -12,7 +12,8 @@ import { answerWithin, orAborted, timeoutSignal } from '../../ports/abort.js';
 import type { ClusterStrategy, ContactPoint, StrategyContext } from '../../ports/cluster-strategy.js';
 import { contactPoint, isHost, isPort } from '../../ports/contact-point.js';
 import type { ContactRegistry } from '../../ports/contact-registry.js';
-import { inBackground, pause, runtimeOf } from '../../ports/runtime.js';
+import { repeatRounds } from '../../ports/regular-task.js';
+import { inBackground, runtimeOf } from '../../ports/runtime.js';
 import { TextSeal } from '../../ports/text-seal.js';
 import { isRecord, messageOf } from '../../ports/unknown-value.js';
 
@@ -148,15 +149,14 @@ class RegistrySession {
   }
 
   /** Until the session is closed. */
-  private async repeat(pauseMs: number, act: (closing: AbortSignal) => Promise<void>): Promise<void> {
+  private repeat(pauseMs: number, act: (closing: AbortSignal) => Promise<void>): Promise<void> {
     const { signal } = this.closing;
-    while (!signal.aborted) {
-      const hasFailed = await act(signal).then(
-        () => false,
-        () => true,
-      );
-      await pause(hasFailed ? RETRY_MS : pauseMs, signal, inBackground(runtimeOf(this.context)));
-    }
+    return repeatRounds(signal, inBackground(runtimeOf(this.context)), () =>
+      act(signal).then(
+        () => pauseMs,
+        () => RETRY_MS,
+      ),
+    );
   }
 
   private contactOf(entry: string): ContactPoint | undefined {

@@ -6,6 +6,7 @@
  * write is planned from the start. A call is denied only by the answer to a request that was sent after the call began.
  */
 import { invariant } from '../../error.js';
+import { growingDelay } from '../../growing-delay.js';
 import { elapsedMs, type Instant } from '../../instant.js';
 import type { Incarnation } from '../../node.js';
 import type { Register, RegisterOperation, RegisterOutcome } from '../../registers/index.js';
@@ -347,7 +348,7 @@ export class KeyLock {
     if (++this.conflicts > 1 && !isNext)
       this.backoffUntil =
         context.now.mono +
-        context.random() * Math.min(BACKOFF_MAX_MS, roundTripMs * 2 ** Math.min(this.conflicts, 16));
+        context.random() * growingDelay(roundTripMs, Math.min(this.conflicts, 16), BACKOFF_MAX_MS);
   }
 
   private completePlan(

@@ -3,6 +3,7 @@
  * remembered, so the sides of a partition find each other again (D2). Back-off grows exponentially per
  * address, with jitter. The rate of all dials is limited.
  */
+import { growingDelay } from '../../growing-delay.js';
 import { isUp, type Address } from '../../node.js';
 import type { Timer } from '../timer-queue.js';
 import type { MembershipContext } from '../context.js';
@@ -214,8 +215,7 @@ export class Dialer {
 
   private postpone(wait: Wait): void {
     const { options, random, step } = this.context;
-    const longest = Math.min(options.redialMaxMs, options.redialMinMs * 2 ** Math.min(wait.dials, 30));
-    wait.dials++;
+    const longest = growingDelay(options.redialMinMs, wait.dials++, options.redialMaxMs);
     wait.until = step.mono + longest * (0.75 + random() * 0.25);
   }
 

@@ -2,6 +2,7 @@
  * State of a node whose name belongs to an older process that is still running. It is not a member, and
  * retries with back-off (T1). It is a member again when a peer treats it as one.
  */
+import { growingDelay } from '../../growing-delay.js';
 import { isPlausible } from '../../instant.js';
 import type { NodeInput } from '../../machine.js';
 import type { Claim, Message } from '../../message.js';
@@ -126,8 +127,7 @@ export class Readmission {
 
   private wait(): void {
     const { step, random, options } = this.context;
-    const { redialMinMs, redialMaxMs } = options;
-    const longest = Math.min(redialMaxMs, redialMinMs * 2 ** Math.min(this.attempts++, 30));
+    const longest = growingDelay(options.redialMinMs, this.attempts++, options.redialMaxMs);
     this.nextAt = step.mono + longest * (0.75 + random() * 0.25);
   }
 }

@@ -5,6 +5,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
+import { repeatOnConflict } from '../../../ports/repeat-on-conflict.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import { Decisions } from '../../coordination/decisions.js';
 import { LocalNode } from '../../node/local-node.js';
@@ -90,16 +91,13 @@ export class RunCatalog {
     read: (stored: StoredRecord | undefined) => Value | undefined,
     change: Change<Value>,
   ): Promise<void> {
-    let stored = this.stored.get(key);
-    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
+    const last = await repeatOnConflict(CONFLICTS_MAX, this.stored.get(key), (stored) => {
       const current = read(stored);
       const next = change(current);
-      if (next === current) return;
-      const { type, register } = await this.store.write(key, next ?? null, stored?.revision);
-      if (type === 'done') return;
-      stored = register;
-    }
-    throw new ClusterError('CLUSTER_BUSY', 'too many nodes change the history of runs at once');
+      return next === current ? undefined : this.store.write(key, next ?? null, stored?.revision);
+    });
+    if (last?.type === 'conflict')
+      throw new ClusterError('CLUSTER_BUSY', 'too many nodes change the history of runs at once');
   }
 
   private learn(key: string, stored: StoredRecord | undefined): void {

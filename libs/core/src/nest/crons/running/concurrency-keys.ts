@@ -1,5 +1,6 @@
 /** Calls the `concurrencyKey` of a handler. A function that fails must not keep a schedule from running (Q15). */
 import { definitionOfRun, KeyTurns } from '@nest-cluster/protocol';
+import { Once } from '../../../ports/once.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { TextLogger } from '../../text-logger.js';
 import type { JobSettings } from '../declaring/job-options.js';
@@ -14,7 +15,7 @@ export function createKeyTurns({
   concurrencyPerKey,
 }: JobSettings): KeyTurns | undefined {
   if (concurrencyKey === undefined) return undefined;
-  let isReported = false;
+  const report = new Once();
   return new KeyTurns(Math.min(concurrencyPerKey ?? concurrency, concurrency), (name, record) => {
     const definition = record && definitionOfRun(record);
     if (definition === undefined) return COMMON_KEY;
@@ -29,11 +30,10 @@ export function createKeyTurns({
         `it returned ${key instanceof Promise ? 'a promise' : `a value of the type ${key === null ? 'null' : typeof key}`}`,
       );
     } catch (error) {
-      if (!isReported)
+      if (report.isFirst())
         new TextLogger('ClusterCrons').error(
           `concurrencyKey failed for the schedule ${idOf(name)}: ${messageOf(error)}. All such schedules run under one common key; let the function return a text for each`,
         );
-      isReported = true;
       return COMMON_KEY;
     }
   });

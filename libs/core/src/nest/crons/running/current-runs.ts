@@ -16,6 +16,7 @@ import {
   type KeyTurns,
   type Lapse,
 } from '@nest-cluster/protocol';
+import { Once } from '../../../ports/once.js';
 import { CronFailedEvent } from '../declaring/tick-and-events.js';
 import { summarizeError } from '../history/run-reports.js';
 import { findWaitStart, planReturn, type Refusal } from './refusals.js';
@@ -74,8 +75,7 @@ export class CurrentRuns {
   private awakeAt = 0;
   private readonly logger = new TextLogger('ClusterCrons');
   private readonly retryChoice: RetryChoice;
-  /** The traps of which this method has warned. */
-  private readonly warned = new Set<Trap>();
+  private readonly warnings = new Once<Trap>();
   private readonly heldEvents = new TransientMap<string, () => void>();
   private readonly postponedToPast = new Map<string, number>();
 
@@ -225,7 +225,7 @@ export class CurrentRuns {
     const { runtime, clock } = this.parts;
     const { restMs, delayMs } = planReturn(refusal, claim, runtime.random);
     this.job.waiting.noteWait(key, findWaitStart(claim), clock.now() + delayMs);
-    if (run.hasReturned && this.isFirstWarning('refusal'))
+    if (run.hasReturned && this.warnings.isFirst('refusal'))
       this.logger.warn(
         `a decorator of ${this.method.label} has caught the refusal of its lock or rate limit, and the run is repeated all the same. If that decorator does the work in another way, set waitMs on @WithLock() or @WithRateLimit()`,
       );
@@ -268,14 +268,10 @@ export class CurrentRuns {
     // The newest makes room, so the others reach their count even in a large backlog.
     if (count === 1 && counts.size >= PAST.ticks) counts.delete([...counts.keys()].pop() ?? '');
     counts.set(key, count);
-    if (count >= PAST.times && this.isFirstWarning('past'))
+    if (count >= PAST.times && this.warnings.isFirst('past'))
       this.logger.warn(
         `${this.method.label} keeps postponing ${this.nameRecord(key)} to a time in the past, so it runs every ${POSTPONED_MIN_MS} ms without end. Once that time has passed, give PostponeError a duration such as '60s', or throw another error`,
       );
-  }
-
-  private isFirstWarning(trap: Trap): boolean {
-    return this.warned.size < this.warned.add(trap).size;
   }
 
   private warnOfAbort(effect: Effect<'run'>, { result, thrown }: RunOutcome, lapse: Lapse | undefined): void {

@@ -13,6 +13,7 @@ import {
   type KeyTurns,
   type SchedulerEffect,
 } from '@nest-cluster/protocol';
+import { repeatOnConflict } from '../../../ports/repeat-on-conflict.js';
 import type { Cancel } from '../../../ports/runtime.js';
 import type { Gate } from '../../method-gate.js';
 import { pauseKeyOf } from '../storing/keys-and-encoding.js';
@@ -136,15 +137,12 @@ export class GatedClaim {
   /** Resolves with undefined if the claim is over, or if the outcome is unknown. */
   private async writeNote(isWaiting: boolean, known?: JobRegister): Promise<JobRegister | undefined> {
     const { name: key, run, record, revision } = this.claimed;
-    let current = known ?? { record, revision };
-    for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts++) {
-      const next = withWaitNote(current.record, run, isWaiting);
+    const first = known ?? { record, revision };
+    const last = await repeatOnConflict<JobRegister | undefined>(CONFLICTS_MAX, first, (current) => {
+      const next = current && withWaitNote(current.record, run, isWaiting);
       // The run is postponed after an error. If the error lasts, the next claim reports it.
-      const outcome =
-        next && (await this.parts.records.write(key, next, current.revision, 'claim').catch(() => undefined));
-      if (outcome?.register === undefined || outcome.type === 'done') return outcome?.register;
-      current = outcome.register;
-    }
-    return undefined;
+      return next && this.parts.records.write(key, next, current.revision, 'claim').catch(() => undefined);
+    });
+    return last?.type === 'done' ? last.register : undefined;
   }
 }

@@ -1,5 +1,6 @@
 /** Asks the option `retry` what follows a failed run. A function that fails must not cost a tick its attempts. */
 import { inspect } from 'node:util';
+import { Once } from '../../../ports/once.js';
 import { isBareNumber, namesMonths, numberOf } from '../../../ports/typed-value.js';
 import { shorten } from '../../../ports/printable.js';
 import { messageOf } from '../../../ports/unknown-value.js';
@@ -9,8 +10,7 @@ import type { ClusterTick } from '../declaring/tick-and-events.js';
 import type { JobMethod } from './job-parts.js';
 
 export class RetryChoice {
-  private isReported = false;
-  private hasWarnedOfBull = false;
+  private readonly warnings = new Once<'bull' | 'failure'>();
 
   constructor(private readonly method: Pick<JobMethod, 'retry' | 'label'>) {}
 
@@ -20,18 +20,16 @@ export class RetryChoice {
     if (typeof retry !== 'function' || tick === undefined) return retry === false ? false : undefined;
     try {
       const chosen = retry(error, tick);
-      if (chosen === -1 && !this.hasWarnedOfBull)
+      if (chosen === -1 && this.warnings.isFirst('bull'))
         new TextLogger('ClusterCrons').warn(
           `retry of ${label} returned -1, which repeats the run at once, unlike in Bull. To give up, return false`,
         );
-      this.hasWarnedOfBull ||= chosen === -1;
       return readDelay(chosen);
     } catch (thrown) {
-      if (!this.isReported)
+      if (this.warnings.isFirst('failure'))
         new TextLogger('ClusterCrons').error(
           `retry of ${label} failed, so the backoff applies: ${messageOf(thrown)}. Let it return milliseconds, a text such as 30s, false or undefined`,
         );
-      this.isReported = true;
       return undefined;
     }
   }

@@ -4,6 +4,7 @@
 import { hash } from 'node:crypto';
 import type { CronRecord } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
+import { repeatOnConflict } from '../../../ports/repeat-on-conflict.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import { EngineRecords, fitsInEngine } from './engine-records.js';
 import type { RecordListener, RecordStore, Written } from './record-store.js';
@@ -85,13 +86,11 @@ export class LongNameRecords implements RecordStore {
 
   /** The copy is read first, so a node with an older register loses the race. Each conflict means that another node has saved one. */
   private async saveCopy(key: string): Promise<void> {
-    for (let copy = await this.engine.read(hashKey(key)); ;) {
+    await repeatOnConflict(Infinity, await this.engine.read(hashKey(key)), async (copy) => {
       const record = decoded(await this.registers.read(key))?.record ?? null;
-      if (record === null && copy === undefined) return;
-      const { type, register } = await this.engine.write(hashKey(key), record, copy?.revision);
-      if (type === 'done') return;
-      copy = register;
-    }
+      if (record === null && copy === undefined) return undefined;
+      return this.engine.write(hashKey(key), record, copy?.revision);
+    });
   }
 }
 

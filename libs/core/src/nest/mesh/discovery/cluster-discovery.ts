@@ -6,7 +6,7 @@
  * leaves. D6: a list that lacks even this node is behind, so it is no answer.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterError, type Address } from '@nest-cluster/protocol';
+import { ClusterError, growingDelay, type Address } from '@nest-cluster/protocol';
 import type { ClusterStrategy, StrategyContext, StrategyRejection } from '../../../ports/cluster-strategy.js';
 import { NODE_RUNTIME, TIMER_MAX_MS, type Cancel, type Runtime } from '../../../ports/runtime.js';
 import { CONTACTS_MAX, readContacts } from './found-contacts.js';
@@ -235,10 +235,10 @@ export class ClusterDiscovery {
   }
 
   private next({ intervalMs, isComplete }: DiscoveryTask): void {
-    const retry = Math.min(RETRY_MIN_MS, intervalMs) * 2 ** Math.min(this.failuresInARow - 1, 16);
-    const warmUp = WARM_UP_MS * 2 ** Math.min(this.answersSinceStart - 1, 16);
-    const regular = isComplete() ? intervalMs * CALM : Math.min(intervalMs, warmUp);
-    const pause = this.failuresInARow > 0 ? Math.min(retry, this.retryMaxMs) : regular;
+    const retry = growingDelay(Math.min(RETRY_MIN_MS, intervalMs), this.failuresInARow - 1, this.retryMaxMs);
+    const warmUp = growingDelay(WARM_UP_MS, Math.min(this.answersSinceStart - 1, 16), intervalMs);
+    const regular = isComplete() ? intervalMs * CALM : warmUp;
+    const pause = this.failuresInARow > 0 ? retry : regular;
     this.schedule(pause * (1 - JITTER + 2 * JITTER * this.runtime.random()));
   }
 

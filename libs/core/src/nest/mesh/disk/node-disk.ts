@@ -16,7 +16,7 @@ import { RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { MeshNode } from '../mesh-node.js';
 import type { ClusterDiskStatus, StoreDisk } from '../../store/store-disk.js';
-import { holdsWithin } from '../../with-timeout.js';
+import { holdsWithin, settlesWithin } from '../../with-timeout.js';
 
 /** Duration of a warning about a past event, in milliseconds. */
 const WARNING_MS = 3_600_000;
@@ -156,13 +156,7 @@ export class NodeDisk implements StoreDisk {
   async flush(): Promise<void> {
     const { driver } = this;
     if (driver === undefined) return;
-    await new Promise<void>((resolve) => {
-      const cancel = this.runtime.after(FLUSH_MS, resolve);
-      driver.whenIdle(() => {
-        cancel();
-        resolve();
-      });
-    });
+    await settlesWithin(FLUSH_MS, new Promise<void>((resolve) => driver.whenIdle(resolve)), this.runtime);
   }
 
   async close(): Promise<void> {

@@ -2,6 +2,7 @@
  * Keeps the copy of the entries up to date: lists them once, and then follows the changes. Repeats both after a
  * failure.
  */
+import { growingDelay } from '@nest-cluster/protocol';
 import { RequestTimeouts } from '../../../planes/request-timeouts.js';
 import { untilAborted, withAnySignal } from '../../../ports/abort.js';
 import { inBackground, pause, type Runtime } from '../../../ports/runtime.js';
@@ -90,7 +91,7 @@ export class MirrorFeed {
   );
   /** What does not work at present. */
   private readonly failing = new Set<Failure>();
-  private waitMs = RETRY_MS.min;
+  private retries = 0;
   /** The current attempt to follow has lasted for `STABLE_MS`. */
   private isStable = false;
 
@@ -218,8 +219,11 @@ export class MirrorFeed {
         if (signal.aborted) return;
         if (kind === 'read') this.listFailure = error;
         this.log.failed(kind, error);
-        await pause(this.waitMs, signal, inBackground(this.runtime));
-        this.waitMs = Math.min(2 * this.waitMs, RETRY_MS.max);
+        await pause(
+          growingDelay(RETRY_MS.min, this.retries++, RETRY_MS.max),
+          signal,
+          inBackground(this.runtime),
+        );
       }
     }
   }
@@ -281,7 +285,7 @@ export class MirrorFeed {
   private async followFrom(after: number, signal: AbortSignal): Promise<'incomplete' | void> {
     const callOff = this.runtime.background(STABLE_MS, () => {
       this.isStable = true;
-      this.waitMs = RETRY_MS.min;
+      this.retries = 0;
       this.works('followed');
     });
     const changed = (change: StoreEngineChange, isBehind = false): void => {

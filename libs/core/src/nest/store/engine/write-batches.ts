@@ -2,6 +2,7 @@
  * Writes of this node to another system in batches, one at a time: a request costs both sides more than a write. For
  * systems that can execute several writes at once.
  */
+import { BatchQueue } from '../../../ports/batch-queue.js';
 import type { StoreEngineWrite } from '../../../ports/store-engine.js';
 
 /** Limits for one batch. A single value may be larger. */
@@ -22,8 +23,11 @@ interface Waiting<Result, Write> {
 
 /** Collects the writes that wait while a batch is under way. */
 export class WriteBatches<Result, Write extends KeyWrite = StoreEngineWrite> {
-  private waiting: Waiting<Result, Write>[] = [];
-  private isRunning = false;
+  private readonly queue = new BatchQueue<Waiting<Result, Write>>(
+    // Callers that got a result can take part in the next batch.
+    () => new Promise((resolve) => setImmediate(resolve)),
+    () => this.inTurn(() => this.send(this.takeBatch())),
+  );
 
   constructor(
     private readonly execute: Execute<Result, Write>,
@@ -33,20 +37,7 @@ export class WriteBatches<Result, Write extends KeyWrite = StoreEngineWrite> {
 
   /** Resolves with the result of this write. Rejects if its batch fails. */
   write(write: Write, signal: AbortSignal): Promise<Result> {
-    return new Promise((resolve, reject) => {
-      this.waiting.push({ write, signal, resolve, reject });
-      if (!this.isRunning) void this.run();
-    });
-  }
-
-  private async run(): Promise<void> {
-    this.isRunning = true;
-    while (this.waiting.length > 0) {
-      // Callers that got a result can take part in the next batch.
-      await new Promise((resolve) => setImmediate(resolve));
-      await this.inTurn(() => this.send(this.next()));
-    }
-    this.isRunning = false;
+    return new Promise((resolve, reject) => this.queue.add({ write, signal, resolve, reject }));
   }
 
   private async send(batch: readonly Waiting<Result, Write>[]): Promise<void> {
@@ -67,24 +58,16 @@ export class WriteBatches<Result, Write extends KeyWrite = StoreEngineWrite> {
   }
 
   /** Takes the first write of each key, and essential ones before the others. Leaves out those that were aborted. */
-  private next(): readonly Waiting<Result, Write>[] {
-    const batch = new Map<string, Waiting<Result, Write>>();
-    const later: Waiting<Result, Write>[] = [];
+  private takeBatch(): readonly Waiting<Result, Write>[] {
     let bytes = 0;
-    this.waiting.sort((one, other) => rankOf(one.write) - rankOf(other.write));
-    for (const each of this.waiting) {
-      const { write, signal, reject } = each;
-      if (signal.aborted) {
-        reject(signal.reason);
-        continue;
-      }
-      bytes += write.bytes?.length ?? 0;
-      const hasRoom = batch.size === 0 || (batch.size < WRITES_MAX && bytes <= BYTES_MAX);
-      if (hasRoom && !batch.has(write.key)) batch.set(write.key, each);
-      else later.push(each);
-    }
-    this.waiting = later;
-    return [...batch.values()];
+    this.queue.waiting.sort((one, other) => rankOf(one.write) - rankOf(other.write));
+    return this.queue.takeBatch(
+      ({ write }) => write.key,
+      ({ write }, others) => {
+        bytes += write.bytes?.length ?? 0;
+        return others === 0 || (others < WRITES_MAX && bytes <= BYTES_MAX);
+      },
+    );
   }
 }
 

@@ -7,6 +7,7 @@ import { invariant } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
 import type { EngineRecords } from '../../../ports/engine-records.js';
 import { inBatches } from '../../../ports/in-slices.js';
+import { Once } from '../../../ports/once.js';
 import type { Cancel, Runtime } from '../../../ports/runtime.js';
 import type { ConditionalStore, CurrentEntry, StoreRevision } from '../../../ports/store-provider.js';
 import { codeOf } from '../../../ports/unknown-value.js';
@@ -48,7 +49,7 @@ export class SessionRecords {
   /** Unknown until there is a `ClusterSessions` or a backup, so that an application without sessions needs no permission. */
   private permission: 'unknown' | 'granted' | { readonly missing: string } = 'unknown';
   private checking: Promise<void> | undefined;
-  private hasWarned = false;
+  private readonly warning = new Once();
   private cancelReview: Cancel | undefined;
 
   constructor(
@@ -111,8 +112,7 @@ export class SessionRecords {
 
   /** Says once why sessions stay in the store, if a permission is missing. */
   reportMissingPermission(): void {
-    if (this.hasWarned || typeof this.permission === 'string') return;
-    this.hasWarned = true;
+    if (typeof this.permission === 'string' || !this.warning.isFirst()) return;
     this.logger.warn(
       `each node holds a copy of all new web sessions, and this one cannot read, export or clear those in the engine, because a permission is missing; give it to this node: ${this.permission.missing}`,
     );
@@ -238,7 +238,7 @@ export class SessionRecords {
       const wasAnnounced = typeof this.permission === 'string';
       this.permission = missing === undefined ? 'granted' : { missing };
       if (wasAnnounced !== (missing === undefined)) this.budget.limits.announceRecords(missing === undefined);
-      if (missing === undefined && this.hasWarned)
+      if (missing === undefined && this.warning.hasCome())
         this.logger.log('only the engine holds new web sessions now');
       this.cancelReview ??= this.planReview(missing === undefined ? 0 : REVIEW_MS);
     } finally {

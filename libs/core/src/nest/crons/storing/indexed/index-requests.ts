@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { ClusterError } from '@nest-cluster/protocol';
 import { RequestTimeouts } from '../../../../planes/request-timeouts.js';
+import { BatchQueue } from '../../../../ports/batch-queue.js';
 import { yieldToLoop } from '../../../../ports/in-slices.js';
 import { inBackground, type Runtime } from '../../../../ports/runtime.js';
 import type {
@@ -92,8 +93,7 @@ export class IndexRequests {
     },
     BATCH_MAX,
   );
-  private readonly waiting: Waiting[] = [];
-  private isSending = false;
+  private readonly writes: BatchQueue<Waiting>;
   private lastQueued: Promise<unknown> = Promise.resolve();
   private revision: number;
 
@@ -104,6 +104,12 @@ export class IndexRequests {
   ) {
     const { engine, timeoutMs, runtime, reportLoss } = settings;
     this.timeouts = new RequestTimeouts(timeoutMs, engine, inBackground(runtime));
+    this.writes = new BatchQueue(
+      // Callers that have just got an answer can take part in the next batch.
+      () => yieldToLoop(settings.runtime),
+      () => this.enqueue(() => this.sendNext()),
+      this.timeouts.clock,
+    );
     this.witness = new WriteWitness(runtime.id(), reportLoss);
     this.revision = Number(createHash('sha256').update(runtime.id()).digest().readBigUInt64BE() >> 12n);
   }
@@ -156,8 +162,7 @@ export class IndexRequests {
     return new Promise((resolve, reject) => {
       checkWriter();
       const deadline = this.timeouts.clock.mono() + timeoutMs;
-      this.waiting.push({ write, stored, deadline, resolve, reject });
-      if (!this.isSending) void this.sendAll();
+      this.writes.add({ write, stored, deadline, resolve, reject });
     });
   }
 
@@ -184,45 +189,36 @@ export class IndexRequests {
     this.timeouts.close(this.stopped);
   }
 
-  private async sendAll(): Promise<void> {
-    this.isSending = true;
-    this.timeouts.clock.beginWait();
-    while (this.waiting.length > 0) {
-      // Callers that have just got an answer can take part in the next batch.
-      await yieldToLoop(this.settings.runtime);
-      await this.enqueue(async () => {
-        const batch = this.takeBatch();
-        try {
-          if (batch.length > 0) await this.send(batch);
-        } catch (error) {
-          for (const { reject } of batch) reject(error);
-        }
-      });
+  private async sendNext(): Promise<void> {
+    const batch = this.takeBatch();
+    try {
+      if (batch.length > 0) await this.send(batch);
+    } catch (error) {
+      for (const { reject } of batch) reject(error);
     }
-    this.timeouts.clock.endWait();
-    this.isSending = false;
   }
 
   /** Takes the first write of each id. */
   private takeBatch(): readonly Waiting[] {
     const { timeoutMs } = this.settings;
+    const { waiting } = this.writes;
     const now = this.timeouts.clock.mono();
-    const late = this.waiting.findLastIndex(({ deadline }) => deadline < now);
-    for (const { write, reject } of this.waiting.splice(0, late + 1))
+    const late = waiting.findLastIndex(({ deadline }) => deadline < now);
+    for (const { write, reject } of waiting.splice(0, late + 1))
       reject(this.unavailable(`${write.id} was not written`, `earlier requests took over ${timeoutMs} ms`));
     const batch = new Map<string, Waiting>();
     const later: Waiting[] = [];
     let largeBytes = 0;
     let size = BATCH_MAX;
     const sizeMax = BATCH_MAX + (this.index.takesLargeBatches ? PARKING.rowsMax : 0);
-    while (size < sizeMax && parksSmallRow(this.waiting[size]?.write)) size++;
-    for (const each of this.waiting.splice(0, size)) {
+    while (size < sizeMax && parksSmallRow(waiting[size]?.write)) size++;
+    for (const each of waiting.splice(0, size)) {
       if (batch.has(each.write.id) || largeBytes >= LARGE_BATCH_BYTES) later.push(each);
       else batch.set(each.write.id, each);
       const bytes = each.write.row?.bytes.length ?? 0;
       if (bytes > RECORD_BYTES_MAX) largeBytes += bytes;
     }
-    this.waiting.unshift(...later);
+    waiting.unshift(...later);
     return [...batch.values()];
   }
 

@@ -1,5 +1,5 @@
 /** The records of schedules in the index. An open transaction holds up only the writes to its own schedules (Q10). */
-import { ClusterError, type CronRecord } from '@nest-cluster/protocol';
+import { ClusterError, growingDelay, type CronRecord } from '@nest-cluster/protocol';
 import type { RunRow } from '../../../../ports/run-log.js';
 import type { ScheduleWrite } from '../../../../ports/schedule-index.js';
 import { ConcurrencyLimit } from '../../../../ports/concurrency-limit.js';
@@ -39,9 +39,9 @@ export class IndexedRecords implements RecordStore {
     const { runtime, timeoutMs } = this.requests.settings;
     const [write, register] = this.prepare(key, record, revision, runs);
     const deadline = runtime.mono() + timeoutMs;
-    for (let waitMs = HELD_MS.min; ; waitMs = Math.min(2 * waitMs, HELD_MS.max)) {
+    for (let waits = 0; ; waits++) {
       const send = (): Promise<WriteOutcome> => this.requests.write(write, register);
-      const outcome = await (purpose === 'call' && waitMs > HELD_MS.min ? this.retries.run(send) : send());
+      const outcome = await (purpose === 'call' && waits > 0 ? this.retries.run(send) : send());
       if (outcome.type === 'conflict') return { type: 'conflict', register: storedOf(outcome.current) };
       if (outcome.type === 'done') {
         if (purpose === 'call') this.announce(write);
@@ -50,6 +50,7 @@ export class IndexedRecords implements RecordStore {
       // A claim that waited would keep a slot. The schedule comes back into the window when it is free.
       if (purpose === 'claim') return { type: 'conflict', register: undefined };
       if (purpose === 'sweep') return { type: 'conflict', register: undefined, isHeld: true };
+      const waitMs = growingDelay(HELD_MS.min, waits, HELD_MS.max);
       if (runtime.mono() + waitMs > deadline)
         throw new ClusterError(
           'CLUSTER_BUSY',
