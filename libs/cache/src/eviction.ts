@@ -50,11 +50,9 @@ export class Eviction implements KeyIndex {
 
   /** Throws `CLUSTER_STORE_NOT_READY`. */
   static of(store: ClusterStore, prefix: string): Eviction {
-    const known = running.get(store)?.get(prefix);
-    if (known !== undefined) return known;
-    const eviction = new Eviction(store, prefix);
-    running.set(store, (running.get(store) ?? new Map<string, Eviction>()).set(prefix, eviction));
-    return eviction;
+    return running
+      .getOrInsert(store, new Map())
+      .getOrInsertComputed(prefix, () => new Eviction(store, prefix));
   }
 
   private constructor(

@@ -89,8 +89,7 @@ export class ClusterPubSub extends PubSubEngine {
     if ((options as { readonly pattern?: unknown } | undefined)?.pattern) {
       this.patterns.set(id, { matches: topicMatcher(UNRESERVED + redisGlob(name)), listener: onMessage });
     } else {
-      const listeners = this.byTrigger.get(name) ?? new Map<number, Listener>();
-      this.byTrigger.set(name, listeners.set(id, onMessage));
+      this.byTrigger.getOrInsert(name, new Map()).set(id, onMessage);
       this.triggers.set(id, name);
     }
     return Promise.resolve(id);

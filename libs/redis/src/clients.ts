@@ -138,8 +138,7 @@ function openIoredis(template: Ioredis, failed: (error: Error) => void, attempt:
     evalSha: (hash, keys, args) => client.evalshaBuffer(hash, keys.length, ...keys, ...args.map(argumentOf)),
     subscribe: async (channel, heard) => {
       const listener = (message: string): void => heard(message);
-      const all = listeners.get(channel) ?? new Set();
-      listeners.set(channel, all.add(listener));
+      const all = listeners.getOrInsert(channel, new Set()).add(listener);
       const removeLast = (): boolean => all.delete(listener) && all.size === 0 && listeners.delete(channel);
       await client.subscribe(channel).catch((error: unknown) => {
         removeLast();

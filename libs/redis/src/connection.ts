@@ -167,9 +167,7 @@ class Session {
   async use<Answer>(act: (client: OwnClient) => Promise<Answer>, signal: AbortSignal): Promise<Answer> {
     if (this.failure !== undefined) throw this.failure.reason;
     signal.throwIfAborted();
-    let reject = (_reason: unknown): void => undefined;
-    let resolve = (_answer: Answer): void => undefined;
-    const answer = new Promise<Answer>((...ends) => void ([resolve, reject] = ends));
+    const { promise: answer, resolve, reject } = Promise.withResolvers<Answer>();
     const abort = (): void => reject(signal.reason);
     this.waiting.add(reject);
     signal.addEventListener('abort', abort, { once: true });

@@ -33,9 +33,7 @@ export class RecentLogouts {
   }
 
   static of(store: ClusterStore): RecentLogouts {
-    const logouts = byStore.get(store) ?? new RecentLogouts(store);
-    byStore.set(store, logouts);
-    return logouts;
+    return byStore.getOrInsertComputed(store, () => new RecentLogouts(store));
   }
 
   addLogout(id: string, isLegacy: boolean): void {

@@ -111,7 +111,7 @@ export class EventLog<Event> {
   advanceOffset(text: string): string | undefined {
     const offset = offsetIn(text);
     if (offset === undefined || offset.since <= this.unknownUntil) return undefined;
-    return [...this.senders.values()].some(({ gap }) => isAfter(gap, offset))
+    return this.senders.values().some(({ gap }) => isAfter(gap, offset))
       ? undefined
       : this.offset(offset.since);
   }
@@ -146,7 +146,7 @@ export class EventLog<Event> {
     return (
       offset.since > this.unknownUntil &&
       [...offset.numbers].every(([name, number]) => number <= (this.senders.get(name)?.last.number ?? -1)) &&
-      ![...this.senders.values()].some(({ lost }) => isAfter(lost, offset))
+      !this.senders.values().some(({ lost }) => isAfter(lost, offset))
     );
   }
 

@@ -19,10 +19,9 @@ export class PatternIndex<Item> {
   add(pattern: string | undefined, item: Item): () => void {
     const [head, tail] = [prefixOf(pattern), pattern?.slice(pattern.lastIndexOf('*') + 1) ?? ''];
     const [shelves, end] = tail.length > head.length ? [this.tails, tail] : [this.heads, head];
-    const shelf = shelves.get(end.length) ?? new Map<string, Set<Filed<Item>>>();
-    const group = shelf.get(end) ?? new Set();
     const filed = { item, matches: keyMatcher(pattern), order: this.added++ };
-    shelves.set(end.length, shelf.set(end, group.add(filed)));
+    const shelf = shelves.getOrInsert(end.length, new Map());
+    const group = shelf.getOrInsert(end, new Set()).add(filed);
     return () => {
       if (!group.delete(filed) || group.size > 0) return;
       shelf.delete(end);

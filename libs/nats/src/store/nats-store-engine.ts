@@ -42,9 +42,8 @@ export class NatsStoreEngine implements EngineSpace {
   private readonly deletions = new Map<string, number>();
   /** The last message that was read before the interruption, until changes are followed again. */
   private interrupted: StoredMessage | undefined;
-  private resolveListed = (): void => undefined;
   /** Resolves when `large` is known. */
-  private readonly listed = new Promise<void>((resolve) => (this.resolveListed = resolve));
+  private readonly listed = Promise.withResolvers<void>();
 
   constructor(
     /** The client that `close` ends. Undefined if other parts use it too. */
@@ -54,7 +53,7 @@ export class NatsStoreEngine implements EngineSpace {
     /** Such entries are all small, so a read need not wait for a list. */
     use?: 'unfollowed',
   ) {
-    if (use === 'unfollowed') this.resolveListed();
+    if (use === 'unfollowed') this.listed.resolve();
     this.subjects = STORED + entrySubject(cluster);
     this.mark = markSubject(cluster, randomUUID());
   }
@@ -103,7 +102,7 @@ export class NatsStoreEngine implements EngineSpace {
       return subject === STORED + end ? this.last : undefined;
     }, signal);
     if (read === undefined) throw new Error('the list was aborted');
-    this.resolveListed();
+    this.listed.resolve();
     return read.sequence;
   }
 
@@ -186,7 +185,7 @@ export class NatsStoreEngine implements EngineSpace {
 
   private async current(key: string, signal: AbortSignal): Promise<CurrentMessage | undefined> {
     if (key !== NO_KEY && (await orAborted(this.stream.isRemote(), signal)))
-      await orAborted(this.listed, signal);
+      await orAborted(this.listed.promise, signal);
     const subject = entrySubject(this.cluster, key);
     return orAborted(
       this.large.has(key) ? this.stream.readLarge(subject, signal) : this.stream.read(subject),

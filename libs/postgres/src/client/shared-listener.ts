@@ -26,10 +26,9 @@ export class SharedListener {
   /** As in `Channel`. */
   async listen(name: string, heard: Heard, signal: AbortSignal): Promise<void> {
     const subscriber: Heard = (payload) => heard(payload);
-    const subscribers = this.channels.get(name) ?? new Set();
-    this.channels.set(name, subscribers.add(subscriber));
-    let fail = (_reason: unknown): void => undefined;
-    const lost = new Promise<never>((_, reject) => this.waiting.add((fail = reject)));
+    const subscribers = this.channels.getOrInsert(name, new Set()).add(subscriber);
+    const { promise: lost, reject: fail } = Promise.withResolvers<never>();
+    this.waiting.add(fail);
     // The lock comes first, so that the session is idle when the subscriber learns that it listens.
     if (subscribers.size === 1) this.changeLock('pg_try_advisory_lock_shared', name);
     this.execute(`listen ${name}`)

@@ -162,13 +162,11 @@ class Elections implements ElectionMachine {
   }
 
   private track(name: string): Entered {
-    const entered = this.entered.get(name) ?? {
+    return this.entered.getOrInsertComputed(name, () => ({
       election: new Election(name, this.node, this.records.get(name)?.revision ?? 0),
       reviewAt: 0,
       leader: null,
-    };
-    this.entered.set(name, entered);
-    return entered;
+    }));
   }
 
   /** Reviews this election soon; without a name, all of them. */

@@ -3,6 +3,7 @@
  * each further one a little later, which avoids collisions. After a failure the delay grows, with jitter.
  */
 import type { Member } from '../event.js';
+import { growingDelay } from '../growing-delay.js';
 import { bySeniority, type Incarnation, type NodeInfo } from '../node.js';
 import type { Random } from '../random.js';
 
@@ -10,7 +11,7 @@ const RANK_DELAY_MS = 60;
 /** A node that shuts down lets so many further turns pass after those of all voters, in case their first attempts collide. */
 const SPARE_TURNS = 4;
 const BACKOFF_MS = 40;
-const BACKOFF_DOUBLINGS_MAX = 4;
+const BACKOFF_MAX_MS = 640;
 
 /** When the leader shuts down, the youngest node goes first, because a deploy stops it last. Otherwise the oldest does. */
 type Occasion = 'crash' | 'handover';
@@ -82,8 +83,7 @@ export class ElectionTimer {
 
   /** An attempt failed. `blockedMs` is the remaining time of another lease, in milliseconds. */
   retry(now: number, blockedMs: number): void {
-    const spread = BACKOFF_MS * 2 ** Math.min(this.failures, BACKOFF_DOUBLINGS_MAX);
-    this.failures += 1;
+    const spread = growingDelay(BACKOFF_MS, this.failures++, BACKOFF_MAX_MS);
     this.backoffMs = this.ahead * RANK_DELAY_MS + this.random() * spread;
     this.attemptAt = now + blockedMs + this.backoffMs;
   }

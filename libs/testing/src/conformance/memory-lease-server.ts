@@ -27,9 +27,7 @@ export class MemoryLeaseServer implements LeaseServer {
 
   /** The register of this election, or of the cluster's leader. The same one at each call. */
   register(election = ''): MemoryLeaseRegister {
-    const register = this.registers.get(election) ?? new MemoryLeaseRegister(this);
-    this.registers.set(election, register);
-    return register;
+    return this.registers.getOrInsertComputed(election, () => new MemoryLeaseRegister(this));
   }
 
   /**

@@ -155,7 +155,7 @@ function countsOf(rows: ReadonlyMap<string, ScheduleRow>, max: number): Schedule
   const byHandler = new Map<string, ScheduleRow[]>();
   for (const [id, row] of rows) {
     const handler = id.slice(0, id.indexOf('/'));
-    if (byHandler.get(handler)?.push(row) === undefined) byHandler.set(handler, [row]);
+    byHandler.getOrInsert(handler, []).push(row);
   }
   return Array.from(byHandler, ([handler, all]) => {
     const count = (counts: (row: ScheduleRow) => boolean): number => all.filter(counts).length;

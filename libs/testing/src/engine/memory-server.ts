@@ -51,8 +51,7 @@ export class Topics<Event> {
 
   /** Returns a function that removes the listener. */
   subscribe(name: string, listener: (event: Event) => void): () => void {
-    const listeners = this.listeners.get(name) ?? new Set();
-    this.listeners.set(name, listeners.add(listener));
+    const listeners = this.listeners.getOrInsert(name, new Set()).add(listener);
     return () => {
       if (listeners.delete(listener) && listeners.size === 0) this.listeners.delete(name);
     };
@@ -131,9 +130,7 @@ export class MemoryServer {
   }
 
   records(cluster: string): Map<string, MemoryRecord> {
-    const records = this.data.records.get(cluster) ?? new Map<string, MemoryRecord>();
-    this.data.records.set(cluster, records);
-    return records;
+    return this.data.records.getOrInsert(cluster, new Map());
   }
 
   /** True if no change up to this one was lost. */
@@ -147,33 +144,25 @@ export class MemoryServer {
   }
 
   space(name: string): Space {
-    const space = this.data.spaces.get(name) ?? {
+    return this.data.spaces.getOrInsertComputed(name, () => ({
       entries: new Map(),
       history: [],
       revision: this.clockRevision,
       trimmed: 0,
       kept: new Map(),
-    };
-    this.data.spaces.set(name, space);
-    return space;
+    }));
   }
 
   holdsOf(cluster: string): ScheduleHolds {
-    const holds = this.holds.get(cluster) ?? new ScheduleHolds(() => this.schedulesOf(cluster));
-    this.holds.set(cluster, holds);
-    return holds;
+    return this.holds.getOrInsertComputed(cluster, () => new ScheduleHolds(() => this.schedulesOf(cluster)));
   }
 
   runsOf(cluster: string): Map<string, RunRow> {
-    const rows = this.data.runs.get(cluster) ?? new Map<string, RunRow>();
-    this.data.runs.set(cluster, rows);
-    return rows;
+    return this.data.runs.getOrInsert(cluster, new Map());
   }
 
   schedulesOf(cluster: string): Map<string, ScheduleRow> {
-    const rows = this.data.schedules.get(cluster) ?? new Map<string, ScheduleRow>();
-    this.data.schedules.set(cluster, rows);
-    return rows;
+    return this.data.schedules.getOrInsert(cluster, new Map());
   }
 
   /** Undefined if some of them are no longer known. */

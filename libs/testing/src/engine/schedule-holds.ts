@@ -79,8 +79,7 @@ export class ScheduleHolds {
   }
 
   private keep(id: string, by: MemoryTransaction): void {
-    const keepers = this.keepers.get(id) ?? new Set();
+    const keepers = this.keepers.getOrInsert(id, new Set()).add(by);
     by.atEnd(() => keepers.delete(by) && keepers.size === 0 && this.keepers.delete(id));
-    this.keepers.set(id, keepers.add(by));
   }
 }

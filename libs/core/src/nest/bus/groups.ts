@@ -61,8 +61,7 @@ export class Groups {
 
   private written(entry: SeenEntry): void {
     const { group, id } = memberOf(entry);
-    const members = this.members.get(group) ?? new Map<string, SeenEntry>();
-    this.members.set(group, members);
+    const members = this.members.getOrInsert(group, new Map());
     const isNew = !members.has(id);
     members.set(id, entry);
     if (isNew && this.events.hasListener('groupJoined'))

@@ -8,23 +8,23 @@ type Handle = (message: ClusterMessage) => unknown;
 
 export class MessageGate {
   private isOpen = false;
-  private settle: (delivers: boolean) => void = () => undefined;
-  private readonly settled = new Promise<boolean>((resolve) => (this.settle = resolve));
+  /** Resolves with whether the waiting messages are delivered. */
+  private readonly delivery = Promise.withResolvers<boolean>();
 
   open(): void {
-    if (!this.isOpen) this.settle(true);
+    if (!this.isOpen) this.delivery.resolve(true);
     this.isOpen = true;
   }
 
   /** The application closes. If it has not started, its methods get no message. */
   abandon(): void {
-    this.settle(false);
+    this.delivery.resolve(false);
   }
 
   guard(handle: Handle): Handle {
     return (message) =>
       this.isOpen || message.isRequest
         ? handle(message)
-        : this.settled.then((delivers) => delivers && handle(message));
+        : this.delivery.promise.then((delivers) => delivers && handle(message));
   }
 }

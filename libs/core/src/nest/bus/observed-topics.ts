@@ -30,8 +30,7 @@ export class ObservedTopics {
   observe(pattern: string): Observable<ObservedMessage> {
     return new Observable((subscriber) => {
       if (this.isClosed) return subscriber.complete();
-      const messages = this.byPattern.get(pattern) ?? this.listen(pattern).pipe(share());
-      this.byPattern.set(pattern, messages);
+      const messages = this.byPattern.getOrInsertComputed(pattern, () => this.listen(pattern).pipe(share()));
       return messages.subscribe(subscriber);
     });
   }

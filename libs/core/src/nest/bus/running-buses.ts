@@ -14,7 +14,7 @@ export class RunningBuses<Bus extends object> {
   /** The application of this bus has this provider. Applications of one process may share a provider. */
   own(bus: Bus, provider: object): void {
     this.owned.add(provider);
-    this.providers.set(bus, (this.providers.get(bus) ?? new WeakSet()).add(provider));
+    this.providers.getOrInsert(bus, new WeakSet()).add(provider);
   }
 
   /** An object that is no provider belongs to the only application of the process. */

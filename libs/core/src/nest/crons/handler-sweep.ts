@@ -29,8 +29,7 @@ export class HandlerSweep {
   private readonly released = new Set<string>();
   private startedAt = 0;
   private isUnderWay = false;
-  private begin: (() => void) | undefined;
-  private readonly begun = new Promise<void>((resolve) => (this.begin = resolve));
+  private readonly begun = Promise.withResolvers<void>();
 
   constructor(
     private readonly handler: string,
@@ -46,14 +45,14 @@ export class HandlerSweep {
     await this.records.catchUp(handlerKeyOf(this.handler));
     this.startedAt = this.clock.now();
     this.isUnderWay = true;
-    this.begin?.();
+    this.begun.resolve();
     return this.sweep().finally(() => (this.isUnderWay = false));
   }
 
   /** Cancels this schedule ahead of the others, so that a later call for it need not wait for all of them (Q2). */
   async release(name: string, ended: Promise<unknown>): Promise<void> {
     const key = scheduleKeyOf(this.handler, name);
-    if (!this.isUnderWay) await Promise.race([this.begun, ended]);
+    if (!this.isUnderWay) await Promise.race([this.begun.promise, ended]);
     const isOpen = (): boolean => this.isUnderWay && !this.released.has(key);
     if (!isOpen()) return;
     const next = await this.records.change(key, (record) =>

@@ -83,7 +83,7 @@ export class LeaderOffers {
    */
   listRenames({ keys }: Offerer, label: string, election: string | undefined): OfferedMethod[] {
     if (keys.has(`${METHOD}${label}${suffixOf(election)}`)) return [];
-    const isOwn = (key: string): boolean => [...this.methods.values()].some((each) => each.has(key));
+    const isOwn = (key: string): boolean => this.methods.values().some((each) => each.has(key));
     return [...keys]
       .filter((key) => key.startsWith(METHOD) && !isOwn(key))
       .map(methodOfKey)
@@ -102,7 +102,7 @@ export class LeaderOffers {
 
   offerMethod(label: string, election: string | undefined): void {
     const key = `${METHOD}${label}${suffixOf(election)}`;
-    this.methods.set(election, (this.methods.get(election) ?? new Set<string>()).add(key));
+    this.methods.getOrInsert(election, new Set()).add(key);
     this.offer(key);
   }
 
@@ -113,7 +113,7 @@ export class LeaderOffers {
   }
 
   isEnteredAnywhere(election: string): boolean {
-    return [...this.byNode.values()].some(({ keys }) => keys.has(ELECTION + election));
+    return this.byNode.values().some(({ keys }) => keys.has(ELECTION + election));
   }
 
   /** A node whose offers have not arrived may take part in any election. */
@@ -163,7 +163,7 @@ export class LeaderOffers {
   /** Whether the two methods belong to different kinds of processes, so that neither has replaced the other (L24). */
   runsApart(one: string, other: string): boolean {
     const isDeputy = ({ keys }: Offerer): boolean => keys.has(DEPUTY + one) || keys.has(DEPUTY + other);
-    return !looksRenamed(one, other) && [...this.byNode.values()].some(isDeputy);
+    return !looksRenamed(one, other) && this.byNode.values().some(isDeputy);
   }
 
   countMethods(incarnation: string, election: string | undefined): number {

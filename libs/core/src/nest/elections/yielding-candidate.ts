@@ -75,8 +75,7 @@ export class YieldingCandidate {
     const { running } = this.node;
     if (!this.clock.isOutvoted() || running === undefined) return false;
     this.reviewLater();
-    const since = this.outvoted.get(election) ?? this.runtime.mono();
-    this.outvoted.set(election, since);
+    const since = this.outvoted.getOrInsertComputed(election, () => this.runtime.mono());
     return this.runtime.mono() < since + CALLS_MS && otherCandidates(running).length > 0;
   }
 
@@ -130,12 +129,11 @@ export class YieldingCandidate {
   }
 
   private reviewTerm(election: Leadership, started: NodeInfo | undefined): void {
-    const overstay = this.overstays.get(election) ?? {
+    const overstay = this.overstays.getOrInsertComputed(election, () => ({
       since: undefined,
       workedAt: 0,
       patienceMs: PATIENCE_MS,
-    };
-    this.overstays.set(election, overstay);
+    }));
     if (started === undefined || !election.hasLease) return void (overstay.since = undefined);
     const now = this.runtime.mono();
     overstay.since ??= now;

@@ -189,9 +189,9 @@ export class HandlerExplorer implements HandlerInstances {
   /** Returns the methods that have our decorators. */
   private bindMethods(instance: object): ReturnType<typeof methodsOf> {
     const prototype = prototypeOf(instance);
-    const methods =
-      this.methods.get(prototype) ?? methodsOf(prototype).filter(([, method]) => declarationOf(method));
-    this.methods.set(prototype, methods);
+    const methods = this.methods.getOrInsertComputed(prototype, () =>
+      methodsOf(prototype).filter(([, method]) => declarationOf(method)),
+    );
     if (methods.length > 0) for (const inspector of this.inspectors) inspector.decorated?.(instance);
     return methods;
   }

@@ -75,7 +75,7 @@ export class ElectionSweep {
     if (unused.size === 0) return;
     const floor = this.leases.openRecord(FORGOTTEN);
     const { lease: base, era } = await this.request(floor.read);
-    const token = [...unused.values()].reduce((most, each) => Math.max(most, each.token), base?.token ?? 0);
+    const token = unused.values().reduce((most, each) => Math.max(most, each.token), base?.token ?? 0);
     const change = { base, era, holder: null, token, durationMs: 0 };
     if ((await this.request((signal) => floor.write(change, signal))) === 'conflict') return;
     for (const [name, lease] of unused)

@@ -1,7 +1,7 @@
 /**
- * Sends the requests of all elections by name of a node together, one batch at a time, so that their number costs no further round trips
+ * Sends the requests of all elections by name of a node together, one batch at a time, which leaves room for those of the cluster's lease
  * (L17). Each keeps its own record and its own condition, so a node that sends them one by one can take part in the same election. A lease
- * counts from before its request waits here, so its holder never believes in it for longer than the server does (L1).
+ * counts from before its request waits here, so the wait cannot make two nodes lead at once (L1).
  */
 import type { LeaseChange } from '@nest-cluster/protocol';
 import { BatchQueue } from '../../ports/batch-queue.js';

@@ -46,8 +46,7 @@ export class LeaseDriver {
   private callOff: Cancel = () => undefined;
   private watching: Promise<void> | undefined;
   private readonly requestLog: RequestLog<Action>;
-  private readonly stopped: Promise<void>;
-  private resolveStopped: () => void = () => undefined;
+  private readonly stopped = Promise.withResolvers<void>();
 
   constructor(
     private readonly register: LeaseRegister,
@@ -79,7 +78,6 @@ export class LeaseDriver {
       runtime,
     );
     this.requestLog = new RequestLog(this.logger, register.subject, ACTIONS);
-    this.stopped = new Promise((resolve) => (this.resolveStopped = resolve));
   }
 
   start(): void {
@@ -90,7 +88,7 @@ export class LeaseDriver {
   /** Releases the lease if no work is running, and stops. */
   async stop(): Promise<void> {
     this.take({ type: 'stop' });
-    await this.stopped;
+    await this.stopped.promise;
     this.closing.abort();
     this.callOff();
     await this.watching;
@@ -108,7 +106,7 @@ export class LeaseDriver {
     const { token } = this.grant;
     this.grant = NO_GRANT;
     this.closing.abort();
-    this.resolveStopped();
+    this.stopped.resolve();
     this.logger.error(
       `this node no longer tries to acquire ${this.register.subject}; restart the process: ${error.message}`,
       stackOf(error),
@@ -141,7 +139,7 @@ export class LeaseDriver {
       case 'stuck':
         return this.logStuck(effect.isStuck);
       case 'stopped':
-        this.resolveStopped();
+        this.stopped.resolve();
     }
   }
 

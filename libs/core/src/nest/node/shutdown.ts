@@ -7,8 +7,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 export class Shutdown {
   private readonly controller = new AbortController();
   private readonly begun: Promise<never>;
-  private finish: (processSignal: string | undefined) => void = () => undefined;
-  private readonly finished = new Promise<string | undefined>((resolve) => (this.finish = resolve));
+  private readonly finished = Promise.withResolvers<string | undefined>();
 
   constructor() {
     const { signal } = this.controller;
@@ -33,7 +32,7 @@ export class Shutdown {
 
   /** `processSignal` is set when a signal is about to end the process. */
   end(processSignal?: string): void {
-    this.finish(processSignal);
+    this.finished.resolve(processSignal);
   }
 
   /** Throws `CLUSTER_STOPPED` once the shutdown has begun. */
@@ -56,7 +55,7 @@ export class Shutdown {
    * Never settles when a signal ends the process, because a rejection would crash it first.
    */
   async cutShort(): Promise<never> {
-    const processSignal = await this.finished;
+    const processSignal = await this.finished.promise;
     if (processSignal !== undefined) await new Promise<never>(() => undefined);
     throw stopped();
   }

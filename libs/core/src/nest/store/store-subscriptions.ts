@@ -50,8 +50,7 @@ export class StoreSubscriptions {
     if (typeof pattern !== 'string' || typeof listener !== 'function')
       throw new ClusterError('CLUSTER_OPTIONS_INVALID', 'subscribe takes a key or pattern, and a function');
     const groups = this.groupsFor(pattern);
-    const group = groups.get(pattern) ?? this.createGroup(pattern);
-    groups.set(pattern, group);
+    const group = groups.getOrInsertComputed(pattern, () => this.createGroup(pattern));
     if (group.deliveries.has(listener)) return;
     group.deliveries.set(listener, this.deliveryTo(pattern, listener));
     this.count++;

@@ -33,7 +33,7 @@ export class AwaitedRuns {
   noteWork(job: NestCronJob, election: Leadership): void {
     if (!isBusy(job)) return;
     for (const other of this.jobs.keys()) if (!isBusy(other)) this.jobs.delete(other);
-    this.jobs.set(job, (this.jobs.get(job) ?? new Set<Leadership>()).add(election));
+    this.jobs.getOrInsert(job, new Set()).add(election);
   }
 
   private listElections(): Leadership[] {

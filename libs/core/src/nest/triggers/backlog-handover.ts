@@ -48,8 +48,7 @@ export class BacklogHandover {
     signal: AbortSignal,
   ): Promise<void> {
     const { backlog, exchange, runtime } = this;
-    const answered = this.answered.get(peer) ?? new Set<string>();
-    this.answered.set(peer, answered);
+    const answered = this.answered.getOrInsert(peer, new Set());
     const listOpen = (): Entry[] =>
       subjects
         .flatMap((subject) => (answered.has(subject) ? [] : (backlog.findLatest(subject) ?? [])))

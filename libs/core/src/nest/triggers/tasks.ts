@@ -149,8 +149,9 @@ export class Tasks {
     const handle = (event: ClusterEvent): unknown => this.fence(event as Loss, () => call(event));
     const deliver = (event: ClusterEvent): void => {
       if (event.type !== type || !matches(event)) return;
-      const queue = queues.get(electionOf(event)) ?? this.events.createQueue(type, handle, label);
-      queues.set(electionOf(event), queue);
+      const queue = queues.getOrInsertComputed(electionOf(event), () =>
+        this.events.createQueue(type, handle, label),
+      );
       queue.deliver(event);
     };
     // Each method has its own term on a deputy, but the handler expects one loss for all of them.
@@ -216,7 +217,7 @@ export class Tasks {
       `this node leads ${led}, but ${label} ${problem}. The last error was: ${messageOf(error)}`,
       {
         about: `${label} ${event.type}`,
-        holds: () => [...tasks.values()].some(({ isFailing }) => isFailing),
+        holds: () => tasks.values().some(({ isFailing }) => isFailing),
       },
     );
   }

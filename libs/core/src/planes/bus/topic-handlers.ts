@@ -81,8 +81,7 @@ export class TopicHandlers {
     });
     this.announcedGlobs = entries.space('glob', {
       written: ({ node: { incarnation }, key }) => {
-        const globs = this.globsByNode.get(incarnation) ?? new Map<string, TopicMatcher>();
-        this.globsByNode.set(incarnation, globs.set(key, topicMatcher(key)));
+        this.globsByNode.getOrInsert(incarnation, new Map()).set(key, topicMatcher(key));
         this.changed();
       },
       deleted: ({ node: { incarnation }, key }) => {
@@ -173,12 +172,11 @@ export class TopicHandlers {
   }
 
   private hasGlob(glob: string): boolean {
-    return [...this.matchers.keys()].some((handler) => handler.glob === glob);
+    return this.matchers.keys().some((handler) => handler.glob === glob);
   }
 
   private learn(node: Incarnation, topic: string): void {
-    const topics = this.byNode.get(node) ?? new Set<string>();
-    this.byNode.set(node, topics.add(topic));
+    this.byNode.getOrInsert(node, new Set()).add(topic);
     this.byPrefix.clear();
     this.changed();
   }

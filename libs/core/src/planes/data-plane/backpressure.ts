@@ -16,7 +16,7 @@ export class Backpressure {
   private readonly full = new Set<Incarnation>();
   /** Stalled peers, ignored until their backlog is empty. */
   private readonly late = new Set<Incarnation>();
-  private waiting: { readonly done: Promise<void>; readonly resolve: () => void } | undefined;
+  private waiting: PromiseWithResolvers<void> | undefined;
   private cancel: Cancel | undefined;
   private overloadedAt = -Infinity;
 
@@ -26,12 +26,10 @@ export class Backpressure {
   get opens(): Promise<void> | undefined {
     if (this.full.size === 0) return undefined;
     if (this.waiting === undefined) {
-      let resolve = (): void => undefined;
-      const done = new Promise<void>((settle) => (resolve = settle));
-      this.waiting = { done, resolve };
+      this.waiting = Promise.withResolvers();
       this.cancel = this.runtime.after(STALLED_MS, () => this.giveUp());
     }
-    return this.waiting.done;
+    return this.waiting.promise;
   }
 
   /** True if no peer has room for more. */

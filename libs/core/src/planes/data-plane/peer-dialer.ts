@@ -25,8 +25,8 @@ interface Wanted {
   readonly node: NodeInfo;
   readonly address: Address;
   isLinked: boolean;
-  /** The number of dials since its last link. */
-  dials: number;
+  /** The number of dials that have failed since its last link. */
+  failures: number;
   dialAt: number;
   /** It is the member's turn to dial. */
   isSecond: boolean;
@@ -59,7 +59,7 @@ export class PeerDialer {
       node,
       address,
       isLinked,
-      dials: 0,
+      failures: 0,
       dialAt: 0,
       isSecond,
       missedAt,
@@ -92,7 +92,7 @@ export class PeerDialer {
     const peer = this.wanted.get(incarnation);
     if (peer === undefined) return;
     peer.isLinked = true;
-    peer.dials = 0;
+    peer.failures = 0;
   }
 
   closed(incarnation: Incarnation): void {
@@ -101,7 +101,7 @@ export class PeerDialer {
     peer.isLinked = peer.isSecond = false;
     peer.missedAt = this.runtime.mono();
     peer.dialAt =
-      this.runtime.mono() + growingDelay(REDIAL_MIN_MS, peer.dials, REDIAL_MAX_MS) * this.runtime.random();
+      this.runtime.mono() + growingDelay(REDIAL_MIN_MS, peer.failures, REDIAL_MAX_MS) * this.runtime.random();
     this.check();
   }
 
@@ -109,15 +109,15 @@ export class PeerDialer {
     for (const peer of this.wanted.values()) {
       if (peer.address !== address || peer.isLinked || peer.isSecond) continue;
       // A single dial also fails if the main thread of this node was blocked during the handshake.
-      const isRepeated = peer.dials > 0;
+      const isRepeated = peer.failures > 0;
       if (isRepeated && this.runtime.mono() - peer.missedAt >= UNREACHABLE_MS) {
         peer.missedAt = Infinity;
         this.unreachable(peer.node, address, failure);
       }
       peer.dialAt =
         this.runtime.mono() +
-        growingDelay(REDIAL_MIN_MS, peer.dials, REDIAL_MAX_MS) * (0.5 + this.runtime.random() / 2);
-      peer.dials++;
+        growingDelay(REDIAL_MIN_MS, peer.failures, REDIAL_MAX_MS) * (0.5 + this.runtime.random() / 2);
+      peer.failures++;
     }
     this.check();
   }

@@ -90,8 +90,8 @@ class RegistrySession {
     private readonly context: StrategyContext,
   ) {
     this.seal = new TextSeal(context.cluster, context.secrets, 'registry');
-    let renewed = (): void => undefined;
-    this.firstRenewal = new Promise((resolve) => (renewed = resolve));
+    const { promise, resolve: renewed } = Promise.withResolvers<void>();
+    this.firstRenewal = promise;
     this.tasks = [this.publish(renewed), this.watch()];
   }
 

@@ -79,8 +79,7 @@ export class LinkTable {
    * Calls `offer` once no other connection is on offer to this peer. Returns a function that ends the offer.
    */
   offer(incarnation: Incarnation, offer: () => void): () => void {
-    const waiting = this.offers.get(incarnation) ?? [];
-    this.offers.set(incarnation, waiting);
+    const waiting = this.offers.getOrInsert(incarnation, []);
     waiting.push(offer);
     if (waiting.length === 1) offer();
     return () => {

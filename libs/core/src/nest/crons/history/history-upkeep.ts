@@ -80,7 +80,7 @@ export class HistoryUpkeep {
   }
 
   private get keepsRuns(): boolean {
-    return [...this.keeper.own.values()].some(Boolean);
+    return this.keeper.own.values().some(Boolean);
   }
 
   private get isInUse(): boolean {

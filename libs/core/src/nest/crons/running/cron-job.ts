@@ -254,7 +254,7 @@ export class CronJob {
       settlesWithin(RECORD_MS, Promise.allSettled(notes), this.parts.runtime),
       this.runs.awaitMethods(),
     ]);
-    if ([...this.runs.all.values()].every((each) => earlier.has(each))) return;
+    if (this.runs.all.values().every((each) => earlier.has(each))) return;
     this.close();
     await this.runs.awaitMethods();
   }

@@ -173,12 +173,10 @@ export class VoterLifecycle implements Standing {
 
   /** Resolves with false after the limit. */
   private async until(limitMs: number, holds: (view: ClusterView) => boolean): Promise<boolean> {
-    let check = (): void => undefined;
-    const reached = new Promise<void>((resolve) => {
-      check = (): void => {
-        if (this.node.running === undefined || holds(this.node.running.plane.view())) resolve();
-      };
-    });
+    const { promise: reached, resolve } = Promise.withResolvers<void>();
+    const check = (): void => {
+      if (this.node.running === undefined || holds(this.node.running.plane.view())) resolve();
+    };
     this.waits.add(check);
     check();
     return settlesWithin(limitMs, reached, this.runtime).finally(() => this.waits.delete(check));

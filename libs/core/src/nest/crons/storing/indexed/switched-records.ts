@@ -201,10 +201,9 @@ export class SwitchedRecords implements RecordStore {
   }
 
   private joinMigration(key: string): Promise<void> {
-    const migrating =
-      this.migrating.get(key) ?? this.keepMigrating(key).finally(() => this.migrating.delete(key));
-    this.migrating.set(key, migrating);
-    return migrating;
+    return this.migrating.getOrInsertComputed(key, () =>
+      this.keepMigrating(key).finally(() => this.migrating.delete(key)),
+    );
   }
 
   /** Writes the schedule as an entry of the store. Resolves with undefined if the write belongs into the index. */

@@ -73,7 +73,7 @@ export class RunningLane {
     if (!isRunner || (freeSlots === 0 && share.index >= WATCHERS)) return false;
     return (
       surveyedAt < doubts.others ||
-      [...this.held.running.values()].some(({ owner = '' }) => owner !== self && !others.has(owner))
+      this.held.running.values().some(({ owner = '' }) => owner !== self && !others.has(owner))
     );
   }
 
