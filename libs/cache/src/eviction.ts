@@ -50,9 +50,11 @@ export class Eviction implements KeyIndex {
 
   /** Throws `CLUSTER_STORE_NOT_READY`. */
   static of(store: ClusterStore, prefix: string): Eviction {
-    return running
-      .getOrInsert(store, new Map())
-      .getOrInsertComputed(prefix, () => new Eviction(store, prefix));
+    const known = running.get(store)?.get(prefix);
+    if (known !== undefined) return known;
+    const eviction = new Eviction(store, prefix);
+    running.set(store, (running.get(store) ?? new Map<string, Eviction>()).set(prefix, eviction));
+    return eviction;
   }
 
   private constructor(
