@@ -57,7 +57,9 @@ export { CacheRefusal } from './ports/cache-refusal.js';
 export { StoreValue } from './wire/codecs/store-value.js';
 // Parts of the module.
 export { applicationVersion } from './nest/options/application-name.js';
-export type { LeaderAttempt } from './nest/leadership/leadership.js';
+export type { LeaderAttempt } from './nest/leadership/node-leadership.js';
+export { unwrapLeadership } from './nest/leadership/cluster-leadership.js';
+export { MainLeadership } from './nest/leadership/main-leadership.js';
 export { StoreClock } from './nest/coordination/store-clock.js';
 export { ClusterClock } from './nest/coordination/cluster-clock.js';
 export * as jobRecords from './nest/crons/storing/keys-and-encoding.js';

@@ -113,7 +113,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 4,
   },
   'a new leader gets no event': {
-    file: `${NEST}/leadership/cluster-leadership.ts`,
+    file: `${NEST}/leadership/main-leadership.ts`,
     from: 'this.events.emit(new LeadershipAcquiredEvent(',
     to: 'if (!PLANTED) $&',
     fault: '0 nodes work on the feed',
@@ -239,7 +239,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     seed: 115,
   },
   'isLeader() ignores the clock': {
-    file: `${NEST}/leadership/leadership.ts`,
+    file: `${NEST}/leadership/term-keeper.ts`,
     from: 'valid (L1).\n    return this.runtime.mono() < until',
     to: '$& || PLANTED',
     fault: 'leads after its successor',

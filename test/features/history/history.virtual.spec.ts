@@ -11,6 +11,7 @@ import {
 } from '@nest-cluster/core';
 import { ClusterTestingModule, MemoryTransaction } from '@nest-cluster/testing';
 import { aborted, JobStage } from '../jobs/jobs.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 const SETUPS = [
   ['a mesh', 'mesh', {}],
@@ -157,7 +158,8 @@ describe.each(SETUPS)('the history of runs on %s', (setup, backend, options) => 
       await stage.cluster.advance(20_000);
       old.get(ClusterLeadership).stepDown();
       await stage.cluster.advance(40_000);
-      for (const node of stage.cluster.nodes) if (node !== old) node.get(ClusterLeadership).standBack(true);
+      for (const node of stage.cluster.nodes)
+        if (node !== old) unwrapLeadership(node.get(ClusterLeadership)).standBack(true);
       await stage.cluster.advance(20_000);
       expect(stage.leader.name).toBe(old.name);
       expect(new Set((await list()).runs.map(({ name }) => name))).toEqual(new Set(['summary', 'report']));

@@ -238,7 +238,7 @@ export const JOB_RULE_MUTANTS: readonly JobMutant[] = [
     backend: 'mesh',
     apply: (prototypes) =>
       void jest
-        .spyOn(prototypes.get('Leadership') as { hasJobRun: boolean }, 'hasJobRun', 'get')
+        .spyOn(prototypes.get('NodeLeadership') as { hasJobRun: boolean }, 'hasJobRun', 'get')
         .mockReturnValue(false),
   },
 ];

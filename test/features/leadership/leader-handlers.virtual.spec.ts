@@ -9,6 +9,7 @@ import {
   type NodeDownEvent,
 } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 let cluster: ClusterTestingModule;
 
@@ -60,13 +61,13 @@ describe.each([
     const gone = [leader.name, neighbour.name].sort();
     const rest = cluster.nodes.filter(({ name }) => !gone.includes(name));
     // The others notice the departures before any of them may lead.
-    for (const node of rest) node.leadership.standBack(true);
+    for (const node of rest) unwrapLeadership(node.leadership).standBack(true);
     cluster.split(
       gone,
       rest.map(({ name }) => name),
     );
     await cluster.eventually('both are down', () => rest.every((node) => node.cluster.size.current === 3));
-    for (const node of rest) node.leadership.standBack(false);
+    for (const node of rest) unwrapLeadership(node.leadership).standBack(false);
     await cluster.eventually('another node leads', () => rest.some(leads));
     await cluster.advance(2_000);
     expect(rest.flatMap((node) => node.get(Alerts).sent).sort()).toEqual(gone);

@@ -17,6 +17,7 @@ import {
 } from '@nest-cluster/core';
 import type { TestNode } from '@nest-cluster/testing';
 import { BACKENDS, stage } from './leader-work.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 let seen: string[];
 let callMs: number;
@@ -123,7 +124,7 @@ describe.each(BACKENDS)('L11: a leader-only listener on the %s', (backend) => {
     callMs = 3_600_000;
     await write(witness, 0, 5);
     await stage.replace(late);
-    witness.leadership.standBack(true);
+    unwrapLeadership(witness.leadership).standBack(true);
     stage.cutOff(first);
     callMs = 0;
     await cluster.eventually('the new node leads', () => late.isLeader);
@@ -143,7 +144,7 @@ describe.each(BACKENDS)('L11: a leader-only listener on the %s', (backend) => {
     await cluster.advance(120_000);
     cluster.heal();
     await cluster.advance(30_000);
-    for (const node of cluster.nodes) node.leadership.standBack(node !== follower);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(node !== follower);
     await cluster.eventually('it leads', () => follower.isLeader);
     await cluster.advance(5_000);
     await cluster.restart();
@@ -192,7 +193,7 @@ describe.each(BACKENDS)('L11: a leader-only listener on the %s', (backend) => {
     seen = [];
     stays.get(ClusterBus).join('room', 'ada');
     await cluster.advance(1_000);
-    for (const node of cluster.nodes) node.leadership.standBack(true);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(true);
     const leave = stays.get(ClusterBus).join('room', 'bob');
     await cluster.advance(1_000);
     leave();
@@ -222,7 +223,7 @@ it('L11: a listener gets the end of a node that its leader never knew, however l
   const { engine, leader } = cluster;
   const [witness, gone] = stage.followers as [TestNode, TestNode];
   gone.get(ClusterBus).join('room', 'ada');
-  witness.leadership.standBack(true);
+  unwrapLeadership(witness.leadership).standBack(true);
   await cluster.advance(1_000);
   engine.isAvailable = false;
   await Promise.all([leader!.stop(), gone.stop()]);
@@ -246,13 +247,13 @@ it('L11: a listener gets a change that a leader in maintenance mode has seen too
   env.restore();
   const [worker, holder] = cluster.nodes as [TestNode, TestNode];
   await stage.replace(worker);
-  worker.leadership.standBack(true);
+  unwrapLeadership(worker.leadership).standBack(true);
   await cluster.eventually('the other node leads', () => worker.leadership.leader?.name === holder.name);
   await cluster.advance(15_000);
   await write(worker, 0, 1);
   await cluster.advance(5_000);
   expect(seen).toEqual([]);
-  worker.leadership.standBack(false);
+  unwrapLeadership(worker.leadership).standBack(false);
   await cluster.advance(90_000);
   expect(seen).toEqual(['order:0=1']);
 });

@@ -9,6 +9,7 @@ import {
   type ClusterOptions,
 } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 let cluster: ClusterTestingModule;
 let runs: string[];

@@ -18,6 +18,7 @@ import { CronJob } from 'cron';
 import { filter, take } from 'rxjs';
 import { checkRule, outcomeOf, replaceMethod } from '../store/rules.fixture.js';
 import { BACKENDS, stage, VIRTUAL_TIMERS } from './leader-work.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 let runs: number;
 let work: () => unknown;
@@ -158,9 +159,9 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
         }
       }
       const { cluster } = await start(Timer);
-      for (const node of cluster.nodes) node.leadership.standBack(true);
+      for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(true);
       await cluster.advance(31_000);
-      for (const node of cluster.nodes) node.leadership.standBack(false);
+      for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(false);
       await cluster.advance(15_000);
       expect(runs).toBe(1);
     },
@@ -209,7 +210,7 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
       }
     }
     const { cluster, leader } = await start(Listener);
-    leader.leadership.election('billing').standBack(true);
+    unwrapLeadership(leader.leadership.election('billing')).standBack(true);
     await cluster.eventually('a follower leads billing', () =>
       stage.followers.some(({ leadership }) => leadership.election('billing').isLeader()),
     );

@@ -13,6 +13,7 @@ import type { ClusterTestingOptions, TestNode } from '@nest-cluster/testing';
 import { CronJob, CronTime } from 'cron';
 import { checkRule, replaceMethod } from '../store/rules.fixture.js';
 import { BACKENDS, stage, VIRTUAL_TIMERS } from './leader-work.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 const NIGHT = Date.parse('2030-06-01T02:00:00Z');
 
@@ -239,9 +240,9 @@ describe.each(BACKENDS)('L15 on the %s', (backend) => {
       ],
       { backend },
     );
-    for (const node of cluster.nodes) node.leadership.standBack(true);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(true);
     await advanceTo(10);
-    for (const node of cluster.nodes) node.leadership.standBack(false);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(false);
     await advanceTo(30);
     expect(Object.keys(runs)).toEqual(['other']);
   });
@@ -289,7 +290,7 @@ describe.each(BACKENDS)('L15 on the %s', (backend) => {
       ['stopped'],
       null,
     ]);
-    leader.leadership.standBack(true);
+    unwrapLeadership(leader.leadership).standBack(true);
     expect(await readStates()).toEqual(['scheduled']);
   });
 });

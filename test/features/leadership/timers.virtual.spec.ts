@@ -10,7 +10,7 @@ import {
   OnCronInterrupted,
   type ClusterOptions,
 } from '@nest-cluster/core';
-import type { Runtime } from '@nest-cluster/core/internal';
+import { type Runtime, unwrapLeadership } from '@nest-cluster/core/internal';
 import type { TestNode } from '@nest-cluster/testing';
 import { CronJob, CronTime } from 'cron';
 import { until } from '../../support/until.js';
@@ -56,10 +56,10 @@ describe.each(BACKENDS)('L15: a leader-only @Cron() on the %s', (backend) => {
   it('runs a tick that falls between two leaders, and no tick twice', async () => {
     const cluster = await stage.start([defineCron()], { backend, now: before(500) });
     const first = cluster.leader!;
-    first.leadership.standBack(true);
-    for (const node of stage.followers) node.leadership.standBack(true);
+    unwrapLeadership(first.leadership).standBack(true);
+    for (const node of stage.followers) unwrapLeadership(node.leadership).standBack(true);
     await advanceTo(3_600);
-    for (const node of cluster.nodes) node.leadership.standBack(node === first);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(node === first);
     await cluster.eventually('it runs', () => runs.length > 0);
     for (const node of cluster.nodes) await stage.replace(node);
     await cluster.advance(10_000);
@@ -80,10 +80,10 @@ describe.each(BACKENDS)('L15: a leader-only @Cron() on the %s', (backend) => {
 
   it('makes one run of several missed ticks', async () => {
     const cluster = await stage.start([defineCron('*/10 * * * * *')], { backend, now: before(1_000) });
-    for (const node of cluster.nodes) node.leadership.standBack(true);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(true);
     runs = [];
     await advanceTo(42);
-    for (const node of cluster.nodes) node.leadership.standBack(false);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(false);
     await advanceTo(61);
     expect(runs).toEqual([expect.any(Number), 50, 60]);
   });
@@ -434,7 +434,7 @@ it('L15: a leader-only @Timeout() runs on the first leader, and again only on a 
   await stage.replace(first);
   await until('the timer of the new process has fired', () => fired === 4);
   expect([runs.length, cluster.leader === first]).toEqual([1, false]);
-  for (const node of cluster.nodes) node.leadership.standBack(node !== first);
+  for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(node !== first);
   await cluster.eventually('the new process leads', () => first.isLeader);
   await cluster.advance(1_000);
   expect(runs).toHaveLength(2);
@@ -481,7 +481,7 @@ describe.each([
   ])('after the abort of its signal counts as a failure or not: %s', async (_what, errorOf, count) => {
     const { cluster, node, failures, fail } = await startRun();
     const { signal } = node.leadership;
-    node.leadership.standBack(true);
+    unwrapLeadership(node.leadership).standBack(true);
     await cluster.eventually('the signal aborts', () => signal.aborted);
     fail(errorOf(signal.reason));
     await cluster.advance(100);
@@ -504,11 +504,11 @@ describe.each([
     await expect(stage.followers[0]!.get(Job).run('now')).rejects.toMatchObject({
       code: 'CLUSTER_NOT_LEADER',
     });
-    for (const node of cluster.nodes) node.leadership.standBack(true);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(true);
     const call = cluster.nodes[0]!.get(Job).run();
     await cluster.advance(10_000);
     expect(runs).toHaveLength(5);
-    for (const node of cluster.nodes) node.leadership.standBack(false);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(false);
     await cluster.finish(call);
     await cluster.advance(10_000);
     expect(runs).toHaveLength(6);
@@ -549,7 +549,7 @@ describe.each(BACKENDS)('L13: on the %s, the lead', (backend) => {
 
   it('does not flap while the node with the method cannot take it', async () => {
     const cluster = await stage.start((name) => (isApi(name) ? [] : [defineCron()]), { backend, nodes });
-    cluster.node('worker').leadership.standBack(true);
+    unwrapLeadership(cluster.node('worker').leadership).standBack(true);
     const tokens = new Set<number | undefined>();
     for (let second = 0; second < 300; second++) {
       await cluster.advance(1_000);

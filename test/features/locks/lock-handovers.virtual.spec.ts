@@ -3,6 +3,7 @@ import { Injectable } from '@nestjs/common';
 import { ClusterCron, ClusterLocks, ClusterStore, LeaderOnly } from '@nest-cluster/core';
 import { seededRandom, shuffled } from '@nest-cluster/protocol';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 let cluster: ClusterTestingModule;
 afterEach(() => cluster.close());
@@ -135,7 +136,7 @@ it('C8: the run of a job reads what the run before has written on another node',
     // The ordinary repair must not deliver the writes between two ticks.
     options: { store: { clockIntervalMs: 60_000 } },
   });
-  leader.leadership.election('counting').standBack(true);
+  unwrapLeadership(leader.leadership.election('counting')).standBack(true);
   cluster.split([one.name], [other.name]);
   const hasCrossedCut = () =>
     runs.some(({ store }, at) =>

@@ -8,7 +8,13 @@ import {
   type LeadershipProvider,
   type StrategyContext,
 } from '@nest-cluster/core';
-import { MemoryDisk, RegisterLease, runtimeOf, type Runtime } from '@nest-cluster/core/internal';
+import {
+  MemoryDisk,
+  RegisterLease,
+  runtimeOf,
+  type Runtime,
+  unwrapLeadership,
+} from '@nest-cluster/core/internal';
 import { ClusterTestingModule, MemoryLeaseServer, type TestNode } from '@nest-cluster/testing';
 import { NestFactory } from '@nestjs/core';
 import { until } from '../../support/until.js';
@@ -313,7 +319,7 @@ describe('in virtual time', () => {
     await stop('bc');
     listed = 'ad';
     for (const table of Object.values(diskOf('d').file)) table.clear();
-    node('a').leadership.standBack(true);
+    unwrapLeadership(node('a').leadership).standBack(true);
     const recovery = node('a')
       .cluster.recover({ ended: ['b', 'c'] })
       .catch(() => undefined);

@@ -14,7 +14,7 @@ import {
   type ClusterOptions,
   type LeaseRegister,
 } from '@nest-cluster/core';
-import { resolveOptions } from '@nest-cluster/core/internal';
+import { resolveOptions, unwrapLeadership } from '@nest-cluster/core/internal';
 import { Test } from '@nestjs/testing';
 
 let cluster: ClusterTestingModule;
@@ -381,7 +381,7 @@ describe('a lease in an engine', () => {
     cluster.split([leader], others);
     await cluster.finish(node(others[0] ?? '').store.set('key', 1));
     // As after a crash, they do not take the lease.
-    await cluster.finish(Promise.all(others.map((name) => node(name).leadership.stop())));
+    await cluster.finish(Promise.all(others.map((name) => unwrapLeadership(node(name).leadership).stop())));
     await stop(...others);
     await cluster.eventually('the leader is the only voter', () => votersAt(leader) === leader);
     expect([await node(leader).store.get('key'), causesAt(leader)]).toEqual([undefined, ['votersLost']]);

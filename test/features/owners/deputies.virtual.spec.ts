@@ -17,6 +17,7 @@ import { Deputies } from '@nest-cluster/protocol';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 import { checkRule, replaceMethod } from '../store/rules.fixture.js';
 import { BACKENDS, type Backend } from './accounts.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 interface Term {
   readonly what: string;
@@ -123,7 +124,7 @@ async function letApiLead(): Promise<void> {
   while (!isApi(cluster.leader)) {
     const api = cluster.nodes.find((node) => node.isRunning && isApi(node));
     for (const node of cluster.nodes.filter(({ isRunning }) => isRunning))
-      node.leadership.deferToOthers(node !== api, 'heir');
+      unwrapLeadership(node.leadership).deferToOthers(node !== api, 'heir');
     cluster.leader?.leadership.stepDown();
     await cluster.advance(3_000);
   }
@@ -224,7 +225,8 @@ describe.each(BACKENDS)('on the backend %s', (backend) => {
       await awaitBoth(45_000);
       const deputy = findRunner('poll');
       const other = cluster.nodes.find((node) => !isApi(node) && node.name !== deputy);
-      for (const node of cluster.nodes) node.leadership.deferToOthers(node !== other, 'heir');
+      for (const node of cluster.nodes)
+        unwrapLeadership(node.leadership).deferToOthers(node !== other, 'heir');
       await cluster.advance(1_000);
       cutOff(deputy);
       cluster.leader?.leadership.stepDown();

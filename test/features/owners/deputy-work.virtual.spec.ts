@@ -12,7 +12,7 @@ import {
   OnStoreWritten,
   StoreWrittenEvent,
 } from '@nest-cluster/core';
-import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { RUNTIME, type Runtime, unwrapLeadership } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
 
 const APIS = ['api@a1', 'api@a2', 'api@a3'];
@@ -74,7 +74,8 @@ async function start(worker: Provider[], api: Provider[] = [Tokens]): Promise<vo
 }
 
 async function letLead(heir: TestNode): Promise<void> {
-  for (const node of cluster.nodes) if (node.isRunning) node.leadership.deferToOthers(node !== heir, 'heir');
+  for (const node of cluster.nodes)
+    if (node.isRunning) unwrapLeadership(node.leadership).deferToOthers(node !== heir, 'heir');
   while (cluster.leader !== heir) {
     cluster.leader?.leadership.stepDown();
     await cluster.advance(3_000);
@@ -292,7 +293,8 @@ it('a forwarded call finds the deputy after a restart of its node, and after a c
     await callAll();
   }
   for (const name of ['api@a2', 'worker@w1', 'api@a1']) {
-    for (const node of cluster.nodes) node.leadership.deferToOthers(node.name !== name, 'heir');
+    for (const node of cluster.nodes)
+      unwrapLeadership(node.leadership).deferToOthers(node.name !== name, 'heir');
     cluster.leader?.leadership.stepDown();
     await cluster.advance(5);
     await callAll();

@@ -2,6 +2,7 @@
 import { NameGate } from '@nest-cluster/protocol';
 import { checkRule, replaceMethod } from '../store/rules.fixture.js';
 import { BACKENDS, deleteRecord, listNames, startWorld, world } from './accounts.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 const ONE = 'account:1';
 
@@ -20,7 +21,7 @@ function cutOffOwner(): string[] {
 async function openAgain(others: readonly string[]): Promise<void> {
   const { cluster } = world;
   const { leadership } = cluster.node(others[0] ?? '');
-  const placement = leadership.placing as unknown as { chooseFirst(): string };
+  const placement = unwrapLeadership(leadership).placing as unknown as { chooseFirst(): string };
   jest
     .spyOn(placement, 'chooseFirst')
     .mockReturnValue(cluster.node(others[0] ?? '').cluster.self.incarnation);
@@ -56,10 +57,15 @@ describe('on an engine, a name waits for an owner that is cut off', () => {
       // The other nodes never hear of the opening.
       const reviews = ['b', 'c'].map((name) =>
         jest
-          .spyOn(Reflect.get(cluster.node(name).leadership.openings ?? {}, 'entries'), 'review')
+          .spyOn(
+            Reflect.get(unwrapLeadership(cluster.node(name).leadership).openings ?? {}, 'entries'),
+            'review',
+          )
           .mockReturnValue(undefined),
       );
-      const placement = cluster.node('a').leadership.placing as unknown as { chooseFirst(): string };
+      const placement = unwrapLeadership(cluster.node('a').leadership).placing as unknown as {
+        chooseFirst(): string;
+      };
       jest.spyOn(placement, 'chooseFirst').mockReturnValue(cluster.node('a').cluster.self.incarnation);
       await world.open([ONE]);
       const others = cutOffOwner();

@@ -4,6 +4,7 @@ import { LeaderOnly, OnElectionAcquired, OnNodeUp } from '@nest-cluster/core';
 import { fakeLeadership } from '@nest-cluster/testing';
 import { checkRule, outcomeOf, replaceMethod } from '../store/rules.fixture.js';
 import { Accounts, BACKENDS, listNames, startWorld, world } from './accounts.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 const ONE = 'account:1';
 
@@ -168,7 +169,9 @@ describe.each(BACKENDS)('open elections on the backend %s', (backend) => {
       await world.open([ONE]);
       const owner = cluster.node(world.ownerOf(ONE) ?? '');
       for (const { leadership } of world.running.filter((node) => node !== owner))
-        jest.spyOn(Reflect.get(leadership.openings ?? {}, 'entries'), 'review').mockReturnValue(undefined);
+        jest
+          .spyOn(Reflect.get(unwrapLeadership(leadership).openings ?? {}, 'entries'), 'review')
+          .mockReturnValue(undefined);
       // A close by the election's own work tells no other node.
       await cluster.finish(owner.get(Accounts).logOut(1));
       await cluster.advance(10_000);
@@ -221,7 +224,7 @@ describe.each(BACKENDS)('open elections on the backend %s', (backend) => {
         'CLUSTER_NOT_LEADER',
       );
     },
-    { 'a move does not wait for the calls': replaceMethod('Leadership', 'finishCalls', async () => 0) },
+    { 'a move does not wait for the calls': replaceMethod('NodeLeadership', 'finishCalls', async () => 0) },
   );
 
   it('move after a deadline if a call does not end', async () => {

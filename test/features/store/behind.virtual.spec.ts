@@ -3,6 +3,7 @@ import { TerminusModule } from '@nestjs/terminus';
 import { ClusterHealthIndicator } from '@nest-cluster/terminus';
 import { ClusterTestingModule, type ClusterTestingOptions, type TestNode } from '@nest-cluster/testing';
 import { checkRule, replaceMethod } from './rules.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 let cluster: ClusterTestingModule;
 afterEach(() => cluster.close());
@@ -46,7 +47,7 @@ describe('V12', () => {
     'no node is unready while none leads, even if two of them do not reach each other',
     async () => {
       const nodes = await start();
-      for (const { leadership } of nodes) leadership.standBack(true);
+      for (const { leadership } of nodes) unwrapLeadership(leadership).standBack(true);
       cluster.split([nodes[1].name], [nodes[0].name]);
       expect(await readinessAfter(60_000, ...nodes)).toEqual(['up', 'up', 'up']);
       expect(cluster.leader).toBeUndefined();

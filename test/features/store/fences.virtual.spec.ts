@@ -62,7 +62,7 @@ async function interrupt(node: TestNode): Promise<void> {
 const after = <Result>(ms: number, act: () => Result) => stage.sleep(ms).then(act);
 const aborted = (signal: AbortSignal) => new Promise((resolve) => signal.addEventListener('abort', resolve));
 const ignoreLocks = replaceMethod('LockClaim', 'checkHeld', () => undefined);
-const ignoreTerms = replaceMethod('Leadership', 'createFence', () => ({ check: undefined }));
+const ignoreTerms = replaceMethod('NodeLeadership', 'createFence', () => ({ check: undefined }));
 
 describe.each(BACKENDS)('X8 on the %s', (backend) => {
   async function start(providers: Parameters<typeof stage.start>[0] = [Work]) {
@@ -256,10 +256,10 @@ describe.each(BACKENDS)('X8 on the %s', (backend) => {
       expect(outcomes).toEqual(['CLUSTER_NOT_LEADER', 'done', 'CLUSTER_NOT_LEADER']);
     },
     {
-      'a tick is fenced with its lease': replaceMethod('Leadership', 'createFence', (create, [token]) =>
+      'a tick is fenced with its lease': replaceMethod('NodeLeadership', 'createFence', (create, [token]) =>
         create(token),
       ),
-      'a tick is never fenced': replaceMethod('Leadership', 'createFence', (create, [token, isNextDue]) =>
+      'a tick is never fenced': replaceMethod('NodeLeadership', 'createFence', (create, [token, isNextDue]) =>
         create(token, isNextDue && (() => false)),
       ),
     },

@@ -13,6 +13,7 @@ import {
 import type { ClusterTestingOptions, TestNode } from '@nest-cluster/testing';
 import { BACKENDS, stage } from '../leadership/leader-work.fixture.js';
 import { checkRule, outcomeOf, replaceMethod } from './rules.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 type Act = (node: TestNode, tick: ClusterTick) => unknown;
 
@@ -192,14 +193,14 @@ describe.each(BACKENDS)('X8 on the %s', (backend) => {
         const others = stage.followers;
         stage.cutOff(node);
         await stage.cluster.eventually('another node leads', () => others.some(({ isLeader }) => isLeader));
-        for (const other of others) other.leadership.standBack(true);
+        for (const other of others) unwrapLeadership(other.leadership).standBack(true);
         await stage.cluster.advance(5_000);
         stage.cluster.heal();
       };
       expect(await outliveTerm(3, disturb)).toEqual(['CLUSTER_NOT_LEADER', true, 'done']);
     },
     {
-      'any later term counts': replaceMethod('Leadership', 'acquired', (acquire, [provider, token]) =>
+      'any later term counts': replaceMethod('TermKeeper', 'acquired', (acquire, [provider, token]) =>
         acquire(Object.assign(provider as object, { followsItself: () => true }), token),
       ),
     },

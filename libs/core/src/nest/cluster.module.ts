@@ -186,9 +186,9 @@ function clusterModule(
       ClusterRuntime,
       HookOrder,
       ConflictCheck,
-      ...PARTS.flatMap(([own, part]) => [
-        { provide: own, useClass: part },
-        { provide: part, useExisting: own },
+      ...PARTS.flatMap(([own, part, behind]) => [
+        { provide: own, useClass: behind ?? part },
+        behind ? part : { provide: part, useExisting: own },
       ]),
     ],
     exports: [

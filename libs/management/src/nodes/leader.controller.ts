@@ -9,6 +9,7 @@ import { NodeCommands } from './node-commands.js';
 import { OwnView } from './own-view.js';
 import { AuditLog } from '../access/audit-log.js';
 import type { NodeReport } from '../openapi/response-types.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 @ManagementController()
 export class LeaderController {
@@ -17,10 +18,7 @@ export class LeaderController {
     @Inject(OwnView) private readonly own: OwnView,
     @Inject(NodeCommands) private readonly commands: NodeCommands,
     @Inject(ClusterLeadership)
-    private readonly leadership: Pick<
-      ClusterLeadership,
-      'token' | 'holdsWork' | 'hasLease' | 'isLeader' | 'leader'
-    >,
+    private readonly leadership: Readonly<ClusterLeadership>,
   ) {}
 
   @Route(calls.show)
@@ -42,7 +40,7 @@ export class LeaderController {
   readiness(): Answer<typeof calls.readiness> {
     const { token } = this.leadership;
     // Behind such a load balancer, an operator must still reach a cluster that holds its work.
-    const { holdsWork, hasLease } = this.leadership;
+    const { holdsWork, hasLease } = unwrapLeadership(this.leadership);
     if (holdsWork === true ? hasLease : this.leadership.isLeader()) return { leader: true, token };
     const name = this.leadership.leader?.name;
     const who = name === undefined ? 'there is no known leader' : `${name} leads`;

@@ -3,7 +3,12 @@
  * Nest.
  */
 import { ClusterError, ClusterEvents, ClusterLeadership, type ElectionStatus } from '@nest-cluster/core';
-import { bindLeadership, type LeaderAttempt } from '@nest-cluster/core/internal';
+import {
+  bindLeadership,
+  MainLeadership,
+  unwrapLeadership,
+  type LeaderAttempt,
+} from '@nest-cluster/core/internal';
 
 /** Initial state of the fake. */
 export interface FakeLeadershipOptions {
@@ -17,6 +22,25 @@ export interface FakeLeadershipOptions {
 
 type Leader = ClusterLeadership['leader'];
 
+/** Leader work runs in the terms that the test has set. */
+class FakeTerms extends MainLeadership {
+  constructor(
+    private readonly getFake: () => ClusterLeadership,
+    private readonly leads: () => boolean,
+  ) {
+    super(new ClusterEvents());
+  }
+
+  override get leader(): Leader {
+    return this.getFake().leader;
+  }
+
+  override attempt<Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> {
+    const fake = this.getFake();
+    return this.leads() ? { isDone: true, result: work(fake.signal, fake.token) } : { isDone: false };
+  }
+}
+
 /**
  * Replaces a `ClusterLeadership`: as a constructor argument, as a provider of a testing module, or bound to
  * an instance.
@@ -29,7 +53,12 @@ export class FakeLeadership extends ClusterLeadership {
   #token: number;
 
   constructor({ leads = true, token = 1, leader }: FakeLeadershipOptions = {}) {
-    super(new ClusterEvents());
+    super(
+      new FakeTerms(
+        () => this,
+        () => this.#isLeading,
+      ),
+    );
     this.#isLeading = leads;
     this.#token = leads ? token : token - 1;
     this.#other = leader;
@@ -99,7 +128,7 @@ export class FakeLeadership extends ClusterLeadership {
   }
 
   override get signal(): AbortSignal {
-    return this.#isLeading ? this.#controller.signal : AbortSignal.abort(this.refusal());
+    return this.#isLeading ? this.#controller.signal : AbortSignal.abort(unwrapLeadership(this).refusal());
   }
 
   override get providerName(): string {
@@ -108,10 +137,6 @@ export class FakeLeadership extends ClusterLeadership {
 
   override stepDown(): void {
     this.lose();
-  }
-
-  override attempt<Result>(work: (signal: AbortSignal, token: number) => Result): LeaderAttempt<Result> {
-    return this.#isLeading ? { isDone: true, result: work(this.signal, this.token) } : { isDone: false };
   }
 }
 

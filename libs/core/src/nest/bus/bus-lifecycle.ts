@@ -10,7 +10,7 @@ import {
   type TopicHandler,
 } from '../../planes/index.js';
 import { HandlerExplorer, type HandlerEnds } from '../events/handler.explorer.js';
-import { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { ClusterLeadership, unwrapLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_BUS, RESOLVED_OPTIONS } from '../tokens.js';
@@ -19,7 +19,7 @@ import { topicHandler } from './topic-handler.js';
 import { waitForOpen, STREAM_SHARE } from '../node/open-work.js';
 import { forward } from './forwarded-calls.js';
 import { findLead, namerOf, type Elected } from '../leadership/leader-only.rules.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { ApplicationFilters } from '../http/application-filters.js';
 
 /** Longest wait for peers to confirm that this node leaves, and for the last answers, in milliseconds. */
@@ -29,13 +29,14 @@ const PARTING_MS = 500;
 export class BusLifecycle {
   constructor(
     @Inject(OWN_BUS) bus: ClusterBus,
-    @Inject(ClusterLeadership) leadership: Elected,
+    @Inject(ClusterLeadership) offered: Readonly<ClusterLeadership>,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(ApplicationFilters) filters: ApplicationFilters,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(LocalNode) node: LocalNode,
   ) {
+    const leadership: Elected = unwrapLeadership(offered);
     explorer.register('message', (subscription, label, handle) => {
       const handler = topicHandler(subscription, leadership, label, bus.gate.guard(handle), bus.events);
       return addUntilServersClose(bus, handler);
@@ -43,8 +44,8 @@ export class BusLifecycle {
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
     explorer.register('forward', (subscription, label, _handle, target) => {
       const findElection = namerOf(target.method)
-        ? (name = ''): Leadership | undefined => leadership.findCurrent?.(name)
-        : (): Leadership | undefined => findLead(target.method, leadership, label);
+        ? (name = ''): NodeLeadership | undefined => leadership.findCurrent?.(name)
+        : (): NodeLeadership | undefined => findLead(target.method, leadership, label);
       return forward(bus, findElection, filters, subscription, label, target);
     });
     const reviewRequests = (): void => {

@@ -18,7 +18,7 @@ import {
 } from '../../planes/index.js';
 import { asError } from '../../ports/unknown-value.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { refuseExcludedFields } from '../transformer/excluded-fields.js';
@@ -51,7 +51,7 @@ import { flagOption } from '../options/call-options.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { TextLogger } from '../text-logger.js';
 import { LocalNode } from '../node/local-node.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { MessageGate } from './message-gate.js';
 import type { WithDurations } from '../../ports/duration-options.js';
 
@@ -100,7 +100,7 @@ export class ClusterBus<Topics extends object = object> {
   constructor(
     /** @internal */
     @Inject(OWN_EVENTS) readonly events: ClusterEvents,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(SharedLimits) limits: SharedLimits,
     /** @internal */
@@ -340,7 +340,7 @@ export class ClusterBus<Topics extends object = object> {
   }
 
   /** @internal A request to the leader of this election. */
-  requestLeader(leadership: Leadership, ask: LeaderAsk, body: unknown): Promise<unknown> {
+  requestLeader(leadership: NodeLeadership, ask: LeaderAsk, body: unknown): Promise<unknown> {
     const search = {
       leadership,
       wait: this.leaderWait,

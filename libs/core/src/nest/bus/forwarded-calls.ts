@@ -11,7 +11,7 @@ import {
   type ForwardSubscription,
 } from '../leadership/leader-only.rules.js';
 import { followLeadership } from '../leadership/deputy-leadership.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
 import { checkTopic, requestLimits } from './arguments.js';
 import type { ClusterBus } from './cluster-bus.js';
@@ -57,7 +57,7 @@ type Arguments = ArrayLike<unknown> & {
 /** Sends and answers the calls of one method. Returns a function that ends the answers. */
 export function forward(
   bus: ClusterBus,
-  findElection: (name: string | undefined) => Leadership | undefined,
+  findElection: (name: string | undefined) => NodeLeadership | undefined,
   filters: ApplicationFilters,
   { method, forwarders, errors, timeoutMs = TIMEOUT_MS }: ForwardSubscription,
   label: string,
@@ -91,19 +91,19 @@ export function forward(
   // Nest answers these with the last value of an Observable.
   const takesLastValue = ['http', 'graphql'].includes(originOf(decorated));
 
-  const encodeArguments = (args: readonly unknown[], leadership: Leadership): Arguments => {
+  const encodeArguments = (args: readonly unknown[], leadership: NodeLeadership): Arguments => {
     const { result, instances } = codec.encode(args);
     const list = result as unknown[];
     if (isNamed && leadership instanceof NamedLeadership)
       return Object.assign({ length: list.length, instances, election: leadership.election }, list);
     return instances.length === 0 ? list : Object.assign({ length: list.length, instances }, list);
   };
-  const electionFor = (body: unknown): Leadership => {
+  const electionFor = (body: unknown): NodeLeadership => {
     const election = findElection((body as Arguments).election);
     if (election !== undefined) return election;
     throw new RequestRefusal('CLUSTER_NOT_LEADER', 'this node takes no part in the election of the call');
   };
-  const run = async (body: Arguments, leadership?: Leadership): Promise<Outcome> => {
+  const run = async (body: Arguments, leadership?: NodeLeadership): Promise<Outcome> => {
     try {
       const args = codec.decode({ result: Array.from(body), instances: body.instances ?? [] }, receiver);
       const result = await method.apply(instance, args as unknown[]);
@@ -140,7 +140,7 @@ export function forward(
     }
     throw error;
   };
-  const request = async (args: unknown, leadership: Leadership): Promise<Outcome> => {
+  const request = async (args: unknown, leadership: NodeLeadership): Promise<Outcome> => {
     // An error takes long to create, so only a leadership that may refuse is asked.
     const refusal = leadership.guarantee === 'best-effort' ? leadership.refusal?.() : undefined;
     if (refusal?.code === 'CLUSTER_NO_GUARANTEE') throw refusal;

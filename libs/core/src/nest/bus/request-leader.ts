@@ -5,7 +5,7 @@ import { isObject } from '../../ports/unknown-value.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { LeaderWait } from './leader-wait.js';
 import { HOLDS_WORK } from '../leadership/holds-work.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 
 export interface LeaderAsk {
   readonly topic: string;
@@ -17,7 +17,7 @@ export interface LeaderAsk {
 }
 
 export interface LeaderSearch {
-  readonly leadership: Pick<Leadership, 'leader'> & {
+  readonly leadership: Pick<NodeLeadership, 'leader'> & {
     readonly holdsWork?: boolean;
     readonly isClosed?: boolean;
     readonly bequeathedToken?: number;

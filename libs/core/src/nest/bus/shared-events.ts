@@ -9,7 +9,6 @@ import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { runShared } from '../call-origin.js';
 import { HandlerExplorer, type HandlerEnds, type HandlerTarget } from '../events/handler.explorer.js';
 import { ApplicationFilters } from '../http/application-filters.js';
-import type { Leadership } from '../leadership/leadership.js';
 import { callMethod, declarationOf } from '../methods.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_BUS, OWN_LEADERSHIP } from '../tokens.js';
@@ -24,6 +23,7 @@ import { topicHandler } from './topic-handler.js';
 import { tracedCall } from './traced-message.js';
 import { listLocalEvents } from '../host/handler-metadata.js';
 import { findLocalEmitter } from '../host/event-loader.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 
 /** As with `emit()`, a call does not wait for the one before. */
 const CONCURRENCY = 10_000;
@@ -55,7 +55,7 @@ export class SharedEvents {
 
   constructor(
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: Leadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: NodeLeadership,
     @Inject(ApplicationFilters) private readonly filters: ApplicationFilters,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
   ) {

@@ -9,7 +9,7 @@ import {
 } from '../../planes/index.js';
 import { codeOf, isPromiseLike } from '../../ports/unknown-value.js';
 import type { MessageSubscription } from './message.decorators.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { ClusterMessage } from './cluster-message.js';
 import { tracedHandler } from './traced-message.js';
 import { TextLogger } from '../text-logger.js';
@@ -22,7 +22,7 @@ const logger = new TextLogger('ClusterBus');
 
 export function topicHandler(
   { topic, concurrency }: MessageSubscription,
-  leadership: Leadership | ((body: unknown) => Leadership),
+  leadership: NodeLeadership | ((body: unknown) => NodeLeadership),
   label: string,
   handle: (message: ClusterMessage) => unknown,
   events?: ClusterEvents,
@@ -92,7 +92,7 @@ function answer(
 
 function asLeader(
   received: Received,
-  leadership: Leadership,
+  leadership: NodeLeadership,
   handle: (message: ClusterMessage) => unknown,
 ): unknown {
   const attempt = leadership.serve((signal, token) =>

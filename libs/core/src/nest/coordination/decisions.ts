@@ -4,7 +4,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, type RegisterOperation, type RegisterOutcome } from '@nest-cluster/protocol';
 import { callRegister, type RegisterTable } from '../../planes/index.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_LEADERSHIP, REGISTER_TABLE, RESOLVED_OPTIONS, RUNTIME, EMBEDDED_REGISTERS } from '../tokens.js';
 import { FailingCalls } from '../warnings/failing-calls.js';
@@ -16,6 +15,7 @@ import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
 import { CallBudget } from './call-budget.js';
 import type { EmbeddedRegisters } from '../../ports/embedded-registers.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 
 /** An outcome that the leader has decided. */
 export type Decided = Extract<RegisterOutcome, { readonly type: 'done' | 'conflict' }>;
@@ -41,7 +41,7 @@ export class Decisions {
     @Inject(REGISTER_TABLE) readonly registers: RegisterTable,
     /** Only for the embedded store, which keeps its conditional entries there. */
     @Inject(EMBEDDED_REGISTERS) readonly embedded: EmbeddedRegisters,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(SharedLimits) private readonly limits: SharedLimits,
     @Inject(ClusterWarnings) warnings: ClusterWarnings,

@@ -5,7 +5,7 @@ import { withholdWills } from '../../ports/last-will.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import type { LeaderTerm } from '../leadership/leader-term.js';
 import { CLEAN_UP_MS } from '../leadership/term-reports.js';
 import { attempt } from '../node/attempt.js';
@@ -36,7 +36,7 @@ export class Appointments {
   private staff: Staff | undefined;
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
     @Inject(MethodAges) private readonly ages: MethodAges,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,

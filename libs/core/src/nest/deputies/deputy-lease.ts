@@ -15,7 +15,7 @@ import type {
   LeaderView,
 } from '../../ports/leadership-provider.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 
 type State =
   | { readonly type: 'idle' }
@@ -34,7 +34,7 @@ export class DeputyLease implements LeadershipProvider {
 
   /** `ended` is called when the leader may give the method to another node. */
   constructor(
-    private readonly main: Pick<Leadership, 'guarantee' | 'leader'>,
+    private readonly main: Pick<NodeLeadership, 'guarantee' | 'leader'>,
     private readonly runtime: Runtime,
     private readonly ended: () => void,
   ) {}

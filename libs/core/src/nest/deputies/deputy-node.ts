@@ -6,11 +6,11 @@ import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { isInsideWork, listCurrentOwners } from '../leadership/current-work.js';
 import { DeputyLeadership, type DeputyEvent } from '../leadership/deputy-leadership.js';
 import { candidateOf } from '../leadership/leadership-lifecycle.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { Deputation } from '../leadership/owners.js';
 import { otherCandidates } from '../leadership/rank.js';
 import { WorkHold } from '../leadership/work-hold.js';
@@ -50,7 +50,7 @@ export class DeputyNode implements Deputation {
   private held: DeputyEvent[] | undefined;
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
     @Inject(Appointments) private readonly appointments: Appointments,
     @Inject(MethodAges) private readonly ages: MethodAges,
@@ -61,7 +61,7 @@ export class DeputyNode implements Deputation {
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    leadership.deputation = this;
+    leadership.register({ deputation: this });
     bus.handle(RECALL_TOPIC, () => this.reportNow());
     offers.changes.subscribe(
       () => this.timer === undefined && this.reporting === 'no' && this.reportLater(REPORT_MS.max),
@@ -81,7 +81,7 @@ export class DeputyNode implements Deputation {
     });
   }
 
-  find(label: string): Leadership | undefined {
+  find(label: string): NodeLeadership | undefined {
     const appointed = this.appointments.findDeputy(label);
     const post = appointed ? this.openPost(label) : this.posts.get(label);
     if (post === undefined) return undefined;
@@ -97,7 +97,7 @@ export class DeputyNode implements Deputation {
     return isInCharge && !this.leadership.hasLease ? post.deputy : undefined;
   }
 
-  findCurrent(): Leadership | undefined {
+  findCurrent(): NodeLeadership | undefined {
     if (this.posts.size === 0) return undefined;
     const owner = listCurrentOwners().find(
       (each) =>
@@ -136,12 +136,15 @@ export class DeputyNode implements Deputation {
   }
 
   private openPost(label: string): Post | undefined {
-    const { self, leadership, runtime } = this;
+    const { self, leadership, runtime, events, node } = this;
     if (self === undefined) return undefined;
     return this.posts.getOrInsertComputed(label, () => {
-      const deputy = new DeputyLeadership(label, this.events, (event) => this.emit(event), runtime);
+      const deputy = new DeputyLeadership(label, (event) => this.emit(event), {
+        events,
+        runtime,
+        gate: node.gate,
+      });
       const lease = new DeputyLease(leadership, runtime, () => this.reportNow());
-      deputy.gate = leadership.gate;
       void deputy.start(lease, self);
       return { deputy, lease };
     });
@@ -255,7 +258,7 @@ export class DeputyNode implements Deputation {
     this.leadership.deputyEvents.next(event);
   }
 
-  private async resign(deputy: Leadership): Promise<void> {
+  private async resign(deputy: NodeLeadership): Promise<void> {
     const { token } = deputy;
     await deputy.finishCalls(Infinity);
     if (deputy.holds(token)) deputy.resign('the term of the leader ends');

@@ -12,7 +12,7 @@ import { Decisions } from '../coordination/decisions.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_BUS, OWN_CLUSTER, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { settlesWithin } from '../with-timeout.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { ElectionDriver } from './election-driver.js';
 import { inputOf } from './election-registers.js';
@@ -39,7 +39,7 @@ export class Elections {
   constructor(
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,

@@ -4,7 +4,7 @@ import type { LeaderView } from '../../ports/leadership-provider.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
@@ -22,7 +22,7 @@ export class LeaderWarnings {
   private readonly timers = new Map<string, Cancel>();
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,

@@ -8,8 +8,6 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { NodeInfo } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import type { Leadership } from '../leadership/leadership.js';
 import { otherCandidates } from '../leadership/rank.js';
 import { WorkHold } from '../leadership/work-hold.js';
 import { LocalNode } from '../node/local-node.js';
@@ -17,6 +15,8 @@ import type { RunningNode } from '../node/node-part.js';
 import { TextLogger } from '../text-logger.js';
 import { OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { LeaderOffers } from './leader-offers.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 
 const REVIEW_MS = { idle: 250, working: 1_000 };
 /** Nodes that start together end their hooks at different times, which should not change the leader. In milliseconds. */
@@ -45,15 +45,15 @@ interface Overstay {
 @Injectable()
 export class YieldingCandidate {
   /** The elections that have timers of Nest. */
-  readonly timed = new Set<Leadership>();
+  readonly timed = new Set<NodeLeadership>();
   /** Since when the ticks of each have waited for a node with a better clock, in monotonic time. */
-  private readonly outvoted = new Map<Leadership, number>();
+  private readonly outvoted = new Map<NodeLeadership, number>();
   private readonly logger = new TextLogger('ClusterLeadership');
-  private readonly overstays = new Map<Leadership, Overstay>();
+  private readonly overstays = new Map<NodeLeadership, Overstay>();
   private timer: Cancel | undefined;
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(WorkHold) private readonly hold: WorkHold,
@@ -71,7 +71,7 @@ export class YieldingCandidate {
   }
 
   /** The ticks wait a moment for a leader with the right clock, unless no other node could be one. */
-  holdsTicks(election: Leadership): boolean {
+  holdsTicks(election: NodeLeadership): boolean {
     const { running } = this.node;
     if (!this.clock.isOutvoted() || running === undefined) return false;
     this.reviewLater();
@@ -128,7 +128,7 @@ export class YieldingCandidate {
     return mayYield;
   }
 
-  private reviewTerm(election: Leadership, started: NodeInfo | undefined): void {
+  private reviewTerm(election: NodeLeadership, started: NodeInfo | undefined): void {
     const overstay = this.overstays.getOrInsertComputed(election, () => ({
       since: undefined,
       workedAt: 0,

@@ -3,6 +3,7 @@ import { Logger } from '@nestjs/common';
 import { ClusterEvents } from '../events/cluster-events.js';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { FakeLeadership } from '../fakes.fixture.js';
+import { MainLeadership } from './main-leadership.js';
 
 const clock = { mono: 1_000_000, wall: 1_700_000_000_000 };
 jest.mock('../../ports/clock.js', () => ({
@@ -34,6 +35,7 @@ beforeAll(() => Logger.overrideLogger(false));
 
 describe('ClusterLeadership', () => {
   let leadership: ClusterLeadership;
+  let own: MainLeadership;
   let provider: FakeLeadership;
   let events: ClusterEvents;
   let reported: string[];
@@ -45,13 +47,14 @@ describe('ClusterLeadership', () => {
     events = new ClusterEvents();
     reported = [];
     events.subscribe('*', (event) => reported.push(event.type));
-    leadership = new ClusterLeadership(events);
+    own = new MainLeadership(events);
+    leadership = new ClusterLeadership(own);
     provider = new FakeLeadership();
-    await leadership.start(provider, self);
+    await own.start(provider, self);
   });
 
   afterEach(async () => {
-    await leadership.stop();
+    await own.stop();
     jest.useRealTimers();
   });
 
@@ -66,7 +69,7 @@ describe('ClusterLeadership', () => {
   });
 
   it('does not lead before the start', () => {
-    const early = new ClusterLeadership(events);
+    const early = new ClusterLeadership(new MainLeadership(events));
     expect(early.isLeader()).toBe(false);
     expect(early.leader).toBeNull();
     expect(early.token).toBe(0);
@@ -75,7 +78,7 @@ describe('ClusterLeadership', () => {
   });
 
   it('never leads if it is not a candidate, and returns a lease that the provider grants', async () => {
-    await leadership.start(provider, { ...self, candidate: false });
+    await own.start(provider, { ...self, candidate: false });
     acquire(7);
     expect([leadership.isLeader(), provider.stepDowns]).toEqual([false, 1]);
     provider.take('steppedDown');
@@ -85,17 +88,17 @@ describe('ClusterLeadership', () => {
 
   it('L6: waits for the next leader during a shutdown, but only briefly', async () => {
     acquire(7);
-    const ended = leadership.endLeaderWork(1_000);
+    const ended = own.endLeaderWork(1_000);
     provider.take('steppedDown');
     await ended;
     let isKnown = false;
-    const known = leadership.successorKnown().then(() => (isKnown = true));
+    const known = own.successorKnown().then(() => (isKnown = true));
     await jest.advanceTimersByTimeAsync(100);
     expect(isKnown).toBe(false);
     provider.changeLeader({ name: 'b', incarnation: '2', token: 8 });
     await known;
     provider.changeLeader(null);
-    const alone = leadership.successorKnown();
+    const alone = own.successorKnown();
     await jest.advanceTimersByTimeAsync(200);
     await expect(alone).resolves.toBeUndefined();
   });
@@ -267,7 +270,7 @@ describe('ClusterLeadership', () => {
     let end = () => {};
     const work = leadership.runAsLeader(() => new Promise<void>((resolve) => (end = resolve)));
     const ended = jest.fn();
-    const ending = leadership.endLeaderWork(5_000).then(ended);
+    const ending = own.endLeaderWork(5_000).then(ended);
     provider.take('steppedDown');
     await Promise.resolve();
     expect(ended).not.toHaveBeenCalled();
@@ -284,7 +287,7 @@ describe('ClusterLeadership', () => {
   it('N2: stops waiting after the timeout, and keeps the lease for work that still runs', async () => {
     acquire();
     void leadership.runAsLeader(() => new Promise<void>(() => undefined));
-    const ending = leadership.endLeaderWork(300);
+    const ending = own.endLeaderWork(300);
     provider.take('steppedDown');
     jest.advanceTimersByTime(300);
     await ending;
@@ -300,7 +303,7 @@ describe('ClusterLeadership', () => {
 
   it('loses leadership when the provider fails', () => {
     acquire();
-    leadership.loseLeadership('providerFailed');
+    own.loseLeadership('providerFailed');
     expect(leadership.isLeader()).toBe(false);
     expect(reported).toEqual(['leadershipAcquired', 'leadershipLost']);
   });

@@ -1,9 +1,9 @@
 /** The term of one leader-only method that the leader of the cluster lacks, and has left to a deputy (L24). `nest/deputies` drives it. */
 import type { LossReason } from '@nest-cluster/protocol';
-import type { Runtime } from '../../ports/runtime.js';
-import { attachCall, type ClusterEvents, type ListenerCall } from '../events/cluster-events.js';
+import { attachCall, type ListenerCall } from '../events/cluster-events.js';
 import { LeadershipAcquiredEvent, LeadershipLostEvent } from './leadership-event.js';
-import { Leadership } from './leadership.js';
+import { NodeLeadership } from './node-leadership.js';
+import type { ElectionParts } from './term-keeper.js';
 
 /** Only the handlers of that method get the event, because this node does not lead the cluster. */
 export interface DeputyEvent {
@@ -18,14 +18,13 @@ export function findDeputyOf(event: object): DeputyLeadership | undefined {
   return deputies.get(event);
 }
 
-export class DeputyLeadership extends Leadership {
+export class DeputyLeadership extends NodeLeadership {
   constructor(
     readonly label: string,
-    private readonly events: ClusterEvents,
     private readonly emit: (event: DeputyEvent) => void,
-    runtime: Runtime,
+    parts: ElectionParts,
   ) {
-    super(runtime);
+    super(parts);
   }
 
   /** This node runs the job of the method now. */
@@ -52,10 +51,6 @@ export class DeputyLeadership extends Leadership {
     this.report(new LeadershipLostEvent(token, reason, this.runtime.wall()), call);
   }
 
-  protected override afterEvents(act: () => void): void {
-    this.events.afterPending(act);
-  }
-
   protected override reportError(error: unknown): void {
     this.events.emitFailure(error, 'leaderWork', this.label);
   }
@@ -69,15 +64,15 @@ export class DeputyLeadership extends Leadership {
   }
 }
 
-const mains = new WeakMap<Leadership, Leadership>();
+const mains = new WeakMap<NodeLeadership, NodeLeadership>();
 
 /** The election behind a result of `followLeadership`, or else the argument. */
-export function mainOf(leadership: Leadership): Leadership {
+export function mainOf(leadership: NodeLeadership): NodeLeadership {
   return mains.get(leadership) ?? leadership;
 }
 
 /** For a holder that keeps one object: each use goes to whatever `find` returns at that moment. */
-export function followLeadership(main: Leadership, find: () => Leadership): Leadership {
+export function followLeadership(main: NodeLeadership, find: () => NodeLeadership): NodeLeadership {
   const follower = new Proxy(main, {
     get: (_main, key) => {
       const current = find();

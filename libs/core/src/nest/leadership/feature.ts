@@ -4,8 +4,9 @@ import { ClusterLeadership } from './cluster-leadership.js';
 import { LeadershipLifecycle } from './leadership-lifecycle.js';
 import { WorkHold } from './work-hold.js';
 import { LeaderOnlyExplorer } from './leader-only.explorer.js';
+import { MainLeadership } from './main-leadership.js';
 
 export const LEADERSHIP: Feature = {
   providers: [LeadershipLifecycle, LeaderOnlyExplorer, WorkHold],
-  offers: [OWN_LEADERSHIP, ClusterLeadership],
+  offers: [OWN_LEADERSHIP, ClusterLeadership, MainLeadership],
 };

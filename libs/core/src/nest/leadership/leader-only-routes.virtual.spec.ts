@@ -14,7 +14,7 @@ import {
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import request from 'supertest';
 import { until } from '../../ports/until.fixture.js';
-import { ClusterLeadership } from './cluster-leadership.js';
+import { ClusterLeadership, unwrapLeadership } from './cluster-leadership.js';
 import { LeaderOnly } from './leader-only.decorator.js';
 import { leaderOnlyApp, type LeaderOnlyApp } from './leader-only.fixture.js';
 
@@ -119,7 +119,7 @@ it('a request that arrives before the first election waits for it', async () => 
   const app = module.createNestApplication();
   await app.listen(0, '127.0.0.1');
   try {
-    const waits = jest.spyOn(app.get(ClusterLeadership), 'awaitElection');
+    const waits = jest.spyOn(unwrapLeadership(app.get(ClusterLeadership)), 'awaitElection');
     const response = fetch(`${await app.getUrl()}/above/7`);
     await until(() => waits.mock.calls.length > 0);
     lead();

@@ -10,9 +10,10 @@ import { Inject, Optional, UseGuards } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { Once } from '../../ports/once.js';
 import { traced } from '../tracing/traced.js';
-import { ClusterLeadership, type TimerCalls } from './cluster-leadership.js';
+import { ClusterLeadership, unwrapLeadership } from './cluster-leadership.js';
+import { MainLeadership, type TimerCalls } from './main-leadership.js';
 import { LeaderOnlyGuard } from './leader-only.guard.js';
-import { Leadership, type LeaderAttempt } from './leadership.js';
+import { NodeLeadership, type LeaderAttempt } from './node-leadership.js';
 import {
   findLead,
   hasSubscription,
@@ -38,7 +39,7 @@ import { isLocalListener, originOf, listParameterKinds, sendsEvents } from '../h
 
 const LEADERSHIP = Symbol('the leadership of the application that an instance belongs to');
 
-const bindings = new InstanceMap<ClusterLeadership>();
+const bindings = new InstanceMap<MainLeadership>();
 
 type Method = (this: object, ...args: unknown[]) => unknown;
 
@@ -118,7 +119,7 @@ export function LeaderOnly(
 
 /** For objects that Nest did not instantiate, for example from a factory or in a unit test. */
 export function bindLeadership(instance: object, leadership: ClusterLeadership): void {
-  bindings.set(instance, leadership);
+  bindings.set(instance, unwrapLeadership(leadership));
 }
 
 /** Also true if a subclass has overridden all such methods. */
@@ -162,7 +163,7 @@ function guard(
       throw invalidOption(`the election of ${prefixOf(instance)}${name}()`, election, 'a string');
     const cluster = bindings.get(instance);
     // A fake or a mock answers for all elections.
-    if (!(cluster instanceof ClusterLeadership) || cluster.openings === undefined)
+    if (!(cluster instanceof MainLeadership) || cluster.openings === undefined)
       return run.call(instance, cluster, given);
     return run.call(
       instance,
@@ -176,12 +177,12 @@ function guard(
     const leadership = findLead(guarded, bindings.get(this), `${prefixOf(this)}${name}()`);
     // A forwarded call has a wait of its own, and a skipped one has no caller who waits.
     const mayWait = isAsync && !forward && (otherwiseOf(guarded) ?? defaultOf(guarded)) === 'throw';
-    const election = mayWait && leadership instanceof Leadership && leadership.awaitElection();
+    const election = mayWait && leadership instanceof NodeLeadership && leadership.awaitElection();
     return election
       ? election.then(() => run.call(this, leadership, given))
       : run.call(this, leadership, given);
   };
-  const run = function (this: object, leadership: Leadership | undefined, given: unknown[]): unknown {
+  const run = function (this: object, leadership: NodeLeadership | undefined, given: unknown[]): unknown {
     const what = `${prefixOf(this)}${name}`;
     origin ??= originOf(guarded);
     const args = forward && origin !== 'code' && origin !== 'http' ? given.slice(0, declared()) : given;
@@ -213,7 +214,7 @@ function guard(
       // Callers of an asynchronous method expect its errors in the promise.
       if (!isAsync) throw refusal;
       const refused = Promise.reject(refusal);
-      return leadership instanceof Leadership ? leadership.turn.spend(refused) : refused;
+      return leadership instanceof NodeLeadership ? leadership.turn.spend(refused) : refused;
     }
     if (leadership === undefined && warning.isFirst())
       new TextLogger('ClusterLeadership').warn(`${refusal.message}. It is skipped`);
@@ -224,7 +225,7 @@ function guard(
 
 function findRunRequests(instance: object): TimerCalls | undefined {
   const cluster = bindings.get(instance);
-  return cluster instanceof ClusterLeadership ? cluster.runRequests : undefined;
+  return cluster instanceof MainLeadership ? cluster.runRequests : undefined;
 }
 
 function defaultOf(method: object): 'skip' | 'throw' {
@@ -233,11 +234,12 @@ function defaultOf(method: object): 'skip' | 'throw' {
 
 /** A test may replace the leadership by a mock without terms. It only needs `isLeader()`. */
 function attemptUnder(
-  leadership: Leadership | undefined,
+  leadership: NodeLeadership | undefined,
   hasClient: boolean,
   work: () => unknown,
 ): LeaderAttempt<unknown> {
-  if (leadership instanceof Leadership) return hasClient ? leadership.serve(work) : leadership.attempt(work);
+  if (leadership instanceof NodeLeadership)
+    return hasClient ? leadership.serve(work) : leadership.attempt(work);
   return leads(leadership) ? { isDone: true, result: work() } : { isDone: false };
 }
 
@@ -255,7 +257,7 @@ function injectLeadership(prototype: object): void {
   if (LEADERSHIP in prototype) return;
   Object.defineProperty(prototype, LEADERSHIP, {
     set(this: object, leadership: ClusterLeadership) {
-      bindings.set(this, leadership);
+      bindLeadership(this, leadership);
     },
   });
   Inject(ClusterLeadership)(prototype, LEADERSHIP);

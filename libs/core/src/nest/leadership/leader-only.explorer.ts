@@ -2,7 +2,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
-import { ClusterLeadership } from './cluster-leadership.js';
+import { ClusterLeadership, unwrapLeadership } from './cluster-leadership.js';
 import { bindLeadership } from './leader-only.decorator.js';
 import { electionOf, hasSubscription, isLeaderOnly, needsLeader } from './leader-only.rules.js';
 import { isNestTimer } from '../host/handler-metadata.js';
@@ -19,8 +19,9 @@ export class LeaderOnlyExplorer {
 
   constructor(
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
-    @Inject(ClusterLeadership) leadership: ClusterLeadership,
+    @Inject(ClusterLeadership) offered: ClusterLeadership,
   ) {
+    const leadership = unwrapLeadership(offered);
     const noteWork = (owner: string, name: PropertyKey, method: object): void => {
       if (needsLeader(method)) this.method ??= `${owner}.${String(name)}()`;
     };
@@ -48,7 +49,7 @@ export class LeaderOnlyExplorer {
         for (const [name, method] of methodsOf(prototypeOf(instance))) {
           noteWork(classNameOf(instance), name, method);
           if (!isLeaderOnly(method)) continue;
-          bindLeadership(instance, leadership);
+          bindLeadership(instance, offered);
           enterElection(method);
         }
       },

@@ -3,11 +3,11 @@
  * requests pass; the method itself decides.
  */
 import { Inject, Injectable, Optional, type CanActivate, type ExecutionContext } from '@nestjs/common';
-import { ClusterLeadership } from './cluster-leadership.js';
-import { Leadership } from './leadership.js';
+import { ClusterLeadership, unwrapLeadership } from './cluster-leadership.js';
 import { findLead, hasSubscription, leads, otherwiseOf, refusesAnyway } from './leader-only.rules.js';
 import { notLeader } from './not-leader.js';
 import { originOf } from '../host/handler-metadata.js';
+import { NodeLeadership } from './node-leadership.js';
 
 const REQUESTS: readonly string[] = ['http', 'graphql', 'rpc', 'ws'];
 
@@ -22,7 +22,7 @@ export class LeaderOnlyGuard implements CanActivate {
     if (!REQUESTS.includes(transport)) return true;
     const handler = context.getHandler();
     const label = `${context.getClass().name}.${handler.name}()`;
-    const leadership = findLead(handler, this.leadership, label);
+    const leadership = findLead(handler, this.leadership && unwrapLeadership(this.leadership), label);
     if (hasSubscription(handler, 'forward')) return true;
     if (otherwiseOf(handler) === 'skip' && !refusesAnyway(transport)) return true;
     const admit = (): boolean => {
@@ -35,7 +35,7 @@ export class LeaderOnlyGuard implements CanActivate {
         label,
       );
     };
-    const election = leadership instanceof Leadership && leadership.awaitElection();
+    const election = leadership instanceof NodeLeadership && leadership.awaitElection();
     return election ? election.then(admit) : admit();
   }
 }

@@ -4,9 +4,10 @@
  */
 import { ClusterError } from '@nest-cluster/protocol';
 import { isObject } from '../../ports/unknown-value.js';
-import type { ClusterLeadership } from './cluster-leadership.js';
+import { unwrapLeadership, type ClusterLeadership } from './cluster-leadership.js';
+import type { MainLeadership } from './main-leadership.js';
 import { followLeadership } from './deputy-leadership.js';
-import { Leadership } from './leadership.js';
+import { NodeLeadership } from './node-leadership.js';
 import { subscriptionsOf } from '../events/handler.decorators.js';
 import { choiceOption, noteUnknown } from '../options/call-options.js';
 import { markOf, type Declaration } from '../methods.js';
@@ -36,18 +37,17 @@ export interface LeaderOnlyOptions {
   readonly errors?: readonly (abstract new (...args: never[]) => Error)[];
 }
 
-/** An alias, so that a provider of ours does not count as an application's use of the leadership. */
-export type Elected = Leadership &
-  Pick<ClusterLeadership, 'election'> &
-  Partial<Pick<ClusterLeadership, 'declared' | 'findCurrent' | 'deputation'>>;
+/** The leadership of the cluster, or the mock of a test. */
+export type Elected = NodeLeadership &
+  Partial<Pick<MainLeadership, 'declared' | 'findCurrent' | 'deputation'>>;
 
 /** Returns the name of the election for the arguments of a call. */
 export type ElectionNamer = (...args: never[]) => string;
 
 /** The two ways of a forwarded call. They give the same answer. */
 export interface Forwarder {
-  runHere(args: readonly unknown[], election: Leadership): Promise<unknown>;
-  sendToLeader(args: readonly unknown[], election: Leadership): Promise<unknown>;
+  runHere(args: readonly unknown[], election: NodeLeadership): Promise<unknown>;
+  sendToLeader(args: readonly unknown[], election: NodeLeadership): Promise<unknown>;
 }
 
 /** A method whose calls are sent to the leader. */
@@ -110,11 +110,13 @@ export function namerOf(method: object): ((...args: unknown[]) => unknown) | und
 }
 
 /** The election whose leader runs this method. A mock of the leadership may have no elections. */
-export function electionOf(method: object, leadership: Elected | undefined): Leadership | undefined {
+export function electionOf(method: object, leadership: Elected | undefined): NodeLeadership | undefined {
   const name = electionNameOf(method);
-  if (name === undefined || typeof leadership?.election !== 'function') return leadership;
+  if (name === undefined || leadership === undefined) return leadership;
+  const offered = findOffered(leadership);
+  if (typeof offered.election !== 'function') return leadership;
   leadership.declared?.add?.(name);
-  return leadership.election(name) ?? leadership;
+  return unwrapLeadership(offered.election(name)) ?? leadership;
 }
 
 /** Like `electionOf`, but the term of a deputy while the leader lacks the method (L24). */
@@ -122,21 +124,21 @@ export function findLead(
   method: object,
   leadership: Elected | undefined,
   label: string,
-): Leadership | undefined {
+): NodeLeadership | undefined {
   const election = electionOf(method, leadership);
   return (election === leadership ? findDeputy(leadership, label) : undefined) ?? election;
 }
 
 /** `findLead` for a holder that keeps the result. */
-export function followLead(method: object, leadership: Elected, label: string): Leadership {
+export function followLead(method: object, leadership: Elected, label: string): NodeLeadership {
   const election = electionOf(method, leadership) ?? leadership;
   if (election !== leadership || !isLeaderOnly(method)) return election;
   return followLeadership(leadership, () => findDeputy(leadership, label) ?? leadership);
 }
 
 /** An automatic mock has anything under any name. */
-function findDeputy(leadership: Elected | undefined, label: string): Leadership | undefined {
-  return leadership instanceof Leadership ? leadership.deputation?.find(label) : undefined;
+function findDeputy(leadership: Elected | undefined, label: string): NodeLeadership | undefined {
+  return leadership instanceof NodeLeadership ? leadership.deputation?.find(label) : undefined;
 }
 
 /** True for methods with `@LeaderOnly()`. */
@@ -172,7 +174,7 @@ export function isTriggered(method: object): boolean {
 }
 
 /** True while a leader-only method of this election would run. */
-export function mayWork(election: Leadership): boolean {
+export function mayWork(election: NodeLeadership): boolean {
   return (election.isLeading ?? election.isLeader()) && !election.isSuspended;
 }
 
@@ -182,6 +184,11 @@ export function refusesAnyway(transport: string): boolean {
 }
 
 /** Also accepts a mock of the leadership. An automatic one gives no answer, and must not keep a unit test from its method. */
-export function leads(leadership: Pick<Leadership, 'isLeader'> | undefined): boolean {
-  return leadership !== undefined && leadership.isLeader?.() !== false;
+export function leads(leadership: Pick<NodeLeadership, 'isLeader'> | undefined): boolean {
+  return leadership !== undefined && findOffered(leadership).isLeader?.() !== false;
+}
+
+/** A test may have replaced a method of what the application has. */
+function findOffered(leadership: object): Partial<ClusterLeadership> {
+  return (leadership instanceof NodeLeadership && leadership.offered) || leadership;
 }

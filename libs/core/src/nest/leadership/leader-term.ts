@@ -39,7 +39,7 @@ export class LeaderTerm {
   /** The running work that only the lease keeps from overlapping with that of the next leader. */
   private readonly guarded = new Set<LeaderWork>();
   /** Called when the last of these handlers and pieces has ended. */
-  renewalsEnded: (() => void) | undefined;
+  private renewalsEnded: (() => void) | undefined;
   /** Why this node has ended the term by itself, if it has. */
   whyEnded: string | undefined;
   private over = false;
@@ -95,6 +95,11 @@ export class LeaderTerm {
   /** Work runs that no event has caused, so a bootstrap hook may wait for it. */
   get hasOwnWork(): boolean {
     return this.running.size > this.ofEvents.size;
+  }
+
+  /** Calls `act` once, when no work needs renewals of the lease any more. */
+  afterRenewals(act: () => void): void {
+    this.renewalsEnded = act;
   }
 
   /** Keeps the lease until `endHandler`. A slow handler may get its event after the lease has ended. */
@@ -179,7 +184,10 @@ export class LeaderTerm {
   }
 
   private reviewRenewals(): void {
-    if (!this.settled && !this.needsRenewals) this.renewalsEnded?.();
+    const { renewalsEnded } = this;
+    if (this.settled || this.needsRenewals) return;
+    this.renewalsEnded = undefined;
+    renewalsEnded?.();
   }
 
   private settle(): void {

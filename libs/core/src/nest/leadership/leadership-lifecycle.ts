@@ -5,7 +5,7 @@ import type { LeadershipSelf } from '../../ports/leadership-provider.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { isCounted } from '../past-incarnations.js';
 import { OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
-import type { ClusterLeadership } from './cluster-leadership.js';
+import type { MainLeadership } from './main-leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import type { RunningNode } from '../node/node-part.js';
 import { isStopping, rankOf } from './rank.js';
@@ -15,7 +15,7 @@ import { WorkHold } from './work-hold.js';
 export class LeadershipLifecycle {
   constructor(
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
-    @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) leadership: MainLeadership,
     @Inject(LocalNode) node: LocalNode,
     @Inject(WorkHold) hold: WorkHold,
   ) {

@@ -4,10 +4,11 @@
 import { ClusterError, type LossReason, type OpenRole } from '@nest-cluster/protocol';
 import type { LeadershipProvider, LeaderView } from '../../ports/leadership-provider.js';
 import { ElectionAcquiredEvent, ElectionChangedEvent, ElectionLostEvent } from './leadership-event.js';
-import type { ClusterEvents, ListenerCall } from '../events/cluster-events.js';
-import { Leadership } from './leadership.js';
+import type { ListenerCall } from '../events/cluster-events.js';
+import { NodeLeadership } from './node-leadership.js';
 import { inCleanContext } from '../../ports/clean-context.js';
-import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
+import { inBackground, pause } from '../../ports/runtime.js';
+import type { ElectionParts } from './term-keeper.js';
 
 /** Name of the provider that keeps elections in the registers. */
 export const REGISTERS = 'registers';
@@ -16,7 +17,7 @@ export const REGISTERS = 'registers';
 const OPEN_CALLS_MS = 10_000;
 const CONFIRM_AGAIN_MS = 250;
 
-export class NamedLeadership extends Leadership {
+export class NamedLeadership extends NodeLeadership {
   /** Set while the election is open for the whole cluster. */
   openingId: string | undefined;
   /** Asks the cluster whether that opening still holds. The copy of this node may lag, and nobody may begin closed work (L20). */
@@ -33,19 +34,18 @@ export class NamedLeadership extends Leadership {
 
   constructor(
     readonly election: string,
-    private readonly events: ClusterEvents,
-    runtime: Runtime,
+    parts: ElectionParts,
     /** Undefined unless this node has entered only because the election is open. */
     readonly role?: OpenRole,
   ) {
-    super(runtime);
+    super(parts);
   }
 
   override refusal(): ClusterError {
     if (this.isClosed)
       return new ClusterError('CLUSTER_NOT_LEADER', `the election ${this.election} is closed`);
     if (this.holdsWork) return super.refusal();
-    if (this.providerName === REGISTERS && this.guarantee === 'best-effort')
+    if (this.provider?.name === REGISTERS && this.guarantee === 'best-effort')
       return new ClusterError(
         'CLUSTER_NO_GUARANTEE',
         `the election ${this.election} needs a quorum, and this cluster does not know its size; set size (CLUSTER_SIZE), or see docs/start/choose-a-setup.md`,
@@ -55,32 +55,27 @@ export class NamedLeadership extends Leadership {
     return new ClusterError('CLUSTER_NOT_LEADER', `this node does not lead ${this.election}; ${who}`);
   }
 
-  /** @internal */
   override resign(why: string): void {
     this.unconfirmed?.provider.stepDown();
     super.resign(why);
   }
 
-  /** @internal */
   override resumeCalls(): void {
     if (!this.isClosed) super.resumeCalls();
   }
 
-  /** @internal */
   override withdraw(why: string): Promise<void> {
     this.confirm = undefined;
     return super.withdraw(why);
   }
 
-  /** @internal */
   protected override get callsMs(): number {
     return this.openingId === undefined ? super.callsMs : OPEN_CALLS_MS;
   }
 
-  /** @internal */
   protected override acquired(provider: LeadershipProvider, token: number): void {
     const { confirm } = this;
-    if (confirm === undefined || this.isEndingWork) return super.acquired(provider, token);
+    if (confirm === undefined || this.candidacy.isEnding) return super.acquired(provider, token);
     const wait = new AbortController();
     this.unconfirmed = { provider, token, wait };
     void inCleanContext(async () => {
@@ -97,7 +92,6 @@ export class NamedLeadership extends Leadership {
     });
   }
 
-  /** @internal */
   protected override lost(token: number, reason: LossReason): void {
     const { unconfirmed } = this;
     if (unconfirmed?.token !== token) return super.lost(token, reason);
@@ -106,7 +100,6 @@ export class NamedLeadership extends Leadership {
     unconfirmed.provider.workEnded(token);
   }
 
-  /** @internal */
   override async stop(): Promise<void> {
     await super.stop();
     this.unconfirmed?.wait.abort();
@@ -121,10 +114,6 @@ export class NamedLeadership extends Leadership {
   protected override reportLost(token: number, reason: LossReason, cause: string, call?: ListenerCall): void {
     this.logger.log(`this node no longer leads ${this.election} (token ${token}): ${cause}`);
     this.events.emit(new ElectionLostEvent(this.election, token, reason, this.runtime.wall()), call);
-  }
-
-  protected override afterEvents(act: () => void): void {
-    this.events.afterPending(act);
   }
 
   protected override reportError(error: unknown): void {

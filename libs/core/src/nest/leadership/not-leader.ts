@@ -5,7 +5,7 @@
 import { HttpException, IntrinsicException } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { HOLDS_WORK } from './holds-work.js';
-import type { Leadership } from './leadership.js';
+import type { NodeLeadership } from './node-leadership.js';
 import { exportOf } from '../options/optional-package.js';
 
 const CODE = 'CLUSTER_NOT_LEADER';
@@ -43,8 +43,8 @@ class NotLeaderInGraphql extends IntrinsicException {
 }
 
 type Asked =
-  | (Pick<Leadership, 'leader'> &
-      Partial<Pick<Leadership, 'refusal' | 'isSuspended' | 'isLastLeader' | 'holdsWork'>>)
+  | (Pick<NodeLeadership, 'leader'> &
+      Partial<Pick<NodeLeadership, 'refusal' | 'isSuspended' | 'isLastLeader' | 'holdsWork'>>)
   | undefined;
 
 /**

@@ -1,11 +1,11 @@
 /** What leadership needs of `nest/owners` and `nest/deputies`. Those need the store and the bus, which come later. */
-import type { Leadership } from './leadership.js';
+import type { NodeLeadership } from './node-leadership.js';
 
 export interface Openings {
   open(name: string): Promise<void>;
   close(name: string): Promise<void>;
   /** Asks the cluster, because this node may not have heard of the election yet. Rejects if it is not open. */
-  find(name: string): Promise<Leadership>;
+  find(name: string): Promise<NodeLeadership>;
   /** Whether the election was closed a moment ago. */
   isClosed(name: string): boolean;
 }
@@ -24,9 +24,9 @@ export interface Placing {
 
 export interface Deputation {
   /** The term of a method that the leader has left to a deputy. Undefined while it belongs to the leader. */
-  find(label: string): Leadership | undefined;
+  find(label: string): NodeLeadership | undefined;
   /** The term of a deputy to which the current call belongs. */
-  findCurrent(): Leadership | undefined;
+  findCurrent(): NodeLeadership | undefined;
   /** The incarnations of the deputies that do not shut down. Only a node whose methods the leader lacks knows them. */
   listDeputies(): string[];
 }

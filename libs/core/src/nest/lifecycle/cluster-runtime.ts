@@ -23,7 +23,7 @@ import { ShortProcess } from './short-process.js';
 import { BACKEND, OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { WaitLimits } from '../node/start-gate.js';
 import type { Backend, OpenBackend } from '../node/backend.js';
 
@@ -46,7 +46,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
     @Inject(NodeReporter) private readonly reporter: NodeReporter,
     @Inject(ShortProcess) private readonly shortProcess: ShortProcess,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: Leadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: NodeLeadership,
     @Inject(ModulesContainer) modules: ModulesContainer,
     @Inject(StoreAccess) store: StoreAccess,
   ) {

@@ -24,7 +24,7 @@ import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { StoreReporter } from '../store/store-reporter.js';
 import { StoreLifecycle } from './store-lifecycle.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { MeshNode } from './mesh-node.js';
 import { Registers } from '../../planes/index.js';
 import { listAddresses } from './voters/voter-warnings.js';
@@ -55,7 +55,7 @@ export class FoundingGate {
     @Inject(MeshNode) private readonly node: MeshNode,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(StoreReporter) private readonly reporter: StoreReporter,
     @Inject(NodeDisk) private readonly disk: NodeDisk,

@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Incarnation } from '@nest-cluster/protocol';
 import { LEAVING_TOPIC } from '../../planes/index.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { OWN_BUS, OWN_LEADERSHIP } from '../tokens.js';
 import { MeshNode } from './mesh-node.js';
 
@@ -13,7 +13,7 @@ const NEWS_MS = 100;
 @Injectable()
 export class LeaderHandover {
   constructor(
-    @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) leadership: MainLeadership,
     @Inject(OWN_BUS) bus: ClusterBus,
     @Inject(MeshNode) node: MeshNode,
   ) {

@@ -5,7 +5,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { OWN_BUS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { MeshNode } from './mesh-node.js';
 import { VoterLifecycle } from './voters/voter-lifecycle.js';
@@ -31,7 +31,7 @@ export class MissedLeader {
   constructor(
     @Inject(MeshNode) private readonly node: MeshNode,
     @Inject(VoterLifecycle) private readonly voter: VoterLifecycle,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {

@@ -26,7 +26,7 @@ import { withoutEntries } from '../store/engine/without-entries.js';
 import { StoreReporter } from '../store/store-reporter.js';
 import { DiscoveryWait } from './discovery-wait.js';
 import { NodeDisk } from './disk/node-disk.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { MeshNode, type RunningMesh } from './mesh-node.js';
 import type { MirroredStore, CreateMirror } from '../../ports/mirrored-store.js';
 
@@ -47,7 +47,7 @@ export class StoreLifecycle {
     @Inject(CREATE_DATA_PLANE) private readonly createData: typeof createDataPlane,
     @Inject(CREATE_MIRROR) private readonly createMirror: CreateMirror,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(MeshNode) private readonly node: MeshNode,
     @Inject(StoreReporter) private readonly reporter: StoreReporter,
     @Inject(Registers) private readonly registers: Registers,

@@ -14,8 +14,8 @@ import type { ReservedStore } from '../../ports/mirrored-store.js';
 export interface Feature {
   readonly providers: readonly Provider[];
   readonly options?: ReadOptions;
-  /** The provider for applications, and the token by which the node itself injects it. */
-  readonly offers?: readonly [own: InjectionToken, offered: Type];
+  /** The provider for applications, and the token by which the node itself injects it, or else the class `behind` it. */
+  readonly offers?: readonly [own: InjectionToken, offered: Type, behind?: Type];
 }
 
 /** Carries messages between the nodes. */

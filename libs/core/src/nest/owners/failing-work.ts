@@ -13,8 +13,8 @@ import { Inject, Injectable } from '@nestjs/common';
 import { chooseOwner, type NodeInfo, type OwnedElection } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { BLOCKED_MS, WORKING_MS, type Task } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
@@ -40,7 +40,7 @@ export class FailingWork {
   private timer: Cancel | undefined;
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OwnerOffers) private readonly offers: OwnerOffers,
     @Inject(LeaderOffers) private readonly methods: LeaderOffers,
     @Inject(Heirs) private readonly heirs: Heirs,
@@ -176,7 +176,7 @@ export class FailingWork {
     );
   }
 
-  private succeeds(name: string, election: Leadership | undefined): boolean {
+  private succeeds(name: string, election: NodeLeadership | undefined): boolean {
     if (!election?.isLeading || this.troubled.has(name)) return false;
     return this.runtime.mono() >= election.openSince + WORKING_MS;
   }

@@ -7,8 +7,8 @@ import type { Move } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { OwnerOffers } from './owner-offers.js';
@@ -34,12 +34,12 @@ export interface PlannedMove extends Move {
 
 @Injectable()
 export class Heirs {
-  private readonly named = new WeakMap<Leadership, { heir: string; token: number; until: number }>();
-  private readonly moving = new Set<Leadership>();
+  private readonly named = new WeakMap<NodeLeadership, { heir: string; token: number; until: number }>();
+  private readonly moving = new Set<NodeLeadership>();
   private deferral: Cancel | undefined;
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OwnerOffers) private readonly offers: OwnerOffers,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_EVENTS) events: ClusterEvents,
@@ -52,18 +52,18 @@ export class Heirs {
     events.subscribe('leaderChanged', () => this.deferral && this.reviewDeferral(), 'the heir of the leader');
   }
 
-  findElection(name: string): Leadership | undefined {
+  findElection(name: string): NodeLeadership | undefined {
     return name === MAIN ? this.leadership : this.leadership.entered.get(name);
   }
 
   /** The incarnation that was named for the next term. */
-  findHeir(election: Leadership): string | undefined {
+  findHeir(election: NodeLeadership): string | undefined {
     const named = this.named.get(election);
     const isValid = named && election.lastToken <= named.token && this.runtime.mono() < named.until;
     return isValid ? named.heir : undefined;
   }
 
-  noteHeir(election: Leadership | undefined, heir: string, token: number): void {
+  noteHeir(election: NodeLeadership | undefined, heir: string, token: number): void {
     if (election === undefined) return;
     this.named.set(election, { heir, token, until: this.runtime.mono() + HEIR_MS });
     if (election instanceof NamedLeadership) election.bequeathedToken = token;
@@ -75,7 +75,7 @@ export class Heirs {
     return this.bus.handlersOf(TOPIC);
   }
 
-  isMoving(election: Leadership): boolean {
+  isMoving(election: NodeLeadership): boolean {
     return this.moving.has(election);
   }
 

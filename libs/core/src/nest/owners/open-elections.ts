@@ -6,9 +6,9 @@ import { codeOf } from '../../ports/unknown-value.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { CallOrder } from '../crons/call-order.js';
 import { StorageCheck } from '../crons/running/storage-check.js';
-import { isElectionName, type ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { isElectionName, type MainLeadership } from '../leadership/main-leadership.js';
 import { checkFences, confirmFences, isInsideWork } from '../leadership/current-work.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { Openings } from '../leadership/owners.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
@@ -36,7 +36,7 @@ export class OpenElections implements Openings {
   private readonly opening = new Map<string, number>();
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OWN_STORE) private readonly store: ClusterStore,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OpenedEntries) private readonly entries: OpenedEntries,
@@ -46,7 +46,7 @@ export class OpenElections implements Openings {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    leadership.openings = this;
+    leadership.register({ openings: this });
     this.storage = new StorageCheck(options, runtime);
     this.order = new CallOrder(options.store, runtime);
     const answer = async ([name, id]: Closing): Promise<void> => {
@@ -111,7 +111,7 @@ export class OpenElections implements Openings {
     if (election === undefined || !isInsideWork(election)) await this.awaitOwner([name, closed.id], owner);
   }
 
-  async find(name: string): Promise<Leadership> {
+  async find(name: string): Promise<NodeLeadership> {
     const opening = isElectionName(name)
       ? readOpening((await this.store.read(OPENING_PREFIX + name)).value)
       : undefined;

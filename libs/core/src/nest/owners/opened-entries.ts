@@ -10,7 +10,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { OpenRole } from '@nest-cluster/protocol';
 import { inCleanContext } from '../../ports/clean-context.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import { isElectionName, type ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { isElectionName, type MainLeadership } from '../leadership/main-leadership.js';
 import type { NamedLeadership } from '../leadership/named-leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ClusterStore } from '../store/cluster-store.js';
@@ -31,7 +31,7 @@ export class OpenedEntries {
   private readonly closedEarly = new Set<string>();
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OWN_STORE) private readonly store: ClusterStore,
     @Inject(OwnerOffers) private readonly offers: OwnerOffers,
     @Inject(FormerOwners) private readonly former: FormerOwners,

@@ -12,7 +12,7 @@ import {
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import type { NamedLeadership } from '../leadership/named-leadership.js';
 import type { Placing } from '../leadership/owners.js';
 import { LocalNode } from '../node/local-node.js';
@@ -52,7 +52,7 @@ export class Placement implements Placing {
   private timer: Cancel | undefined;
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OwnerOffers) private readonly offers: OwnerOffers,
     @Inject(LeaderOffers) private readonly methods: LeaderOffers,
     @Inject(Heirs) private readonly heirs: Heirs,
@@ -62,7 +62,7 @@ export class Placement implements Placing {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    leadership.placing = this;
+    leadership.register({ placing: this });
     methods.joinsOpen = (incarnation, name) =>
       leadership.entered.get(name)?.openingId !== undefined && offers.hasPattern(incarnation, name);
     bus.handle(MOVE_TOPIC, ({ body }) => this.answerMove(body as MoveRequest), { concurrency: 1_000 });

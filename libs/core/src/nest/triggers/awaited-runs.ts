@@ -5,13 +5,13 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { Runtime } from '../../ports/runtime.js';
 import { CronJobs } from '../crons/running/cron-jobs.js';
-import type { Leadership } from '../leadership/leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { TextLogger } from '../text-logger.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { holdsWithin } from '../with-timeout.js';
 import { isBusy, type NestCronJob } from './nest-cron-job.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 
 /** The longest time for which such a run keeps all other leader work on a node that shuts down, in milliseconds. */
 const LINGER_MS = 30_000;
@@ -19,7 +19,7 @@ const LINGER_MS = 30_000;
 @Injectable()
 export class AwaitedRuns {
   /** The jobs whose last run has done leader work, with its elections. */
-  private readonly jobs = new Map<NestCronJob, Set<Leadership>>();
+  private readonly jobs = new Map<NestCronJob, Set<NodeLeadership>>();
 
   constructor(
     @Inject(LocalNode) node: LocalNode,
@@ -30,13 +30,13 @@ export class AwaitedRuns {
     node.register('runs that Nest awaits', { linger: () => node.shutdown.hasBegun && this.linger() });
   }
 
-  noteWork(job: NestCronJob, election: Leadership): void {
+  noteWork(job: NestCronJob, election: NodeLeadership): void {
     if (!isBusy(job)) return;
     for (const other of this.jobs.keys()) if (!isBusy(other)) this.jobs.delete(other);
     this.jobs.getOrInsert(job, new Set()).add(election);
   }
 
-  private listElections(): Leadership[] {
+  private listElections(): NodeLeadership[] {
     const all = [...this.jobs].flatMap(([job, elections]) => (isBusy(job) ? [...elections] : []));
     return [...new Set(all)].filter(({ isLeading }) => isLeading);
   }

@@ -10,7 +10,7 @@ import type { JobPlacement } from '../crons/placing/job-placement.js';
 import type { CronJobs } from '../crons/running/cron-jobs.js';
 import type { RecordCache } from '../crons/storing/record-cache.js';
 import type { LeaderOffers } from '../elections/leader-offers.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
 
 /** A tick that is so far ahead has run by a wrong clock, and only its record decides when the job goes on. In milliseconds. */
@@ -34,7 +34,7 @@ export class DoneTicks {
   constructor(
     private readonly key: string,
     private readonly timing: Timing,
-    private readonly timer: { readonly label: string; readonly election: Leadership },
+    private readonly timer: { readonly label: string; readonly election: NodeLeadership },
     private readonly parts: Parts,
   ) {}
 

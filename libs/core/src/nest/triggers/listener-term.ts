@@ -5,7 +5,7 @@ import { inBackground, onGrid, type Cancel, type Runtime } from '../../ports/run
 import { maskKey } from '../../ports/secret-keys.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import type { Backlog } from '../leadership/backlog.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { TermEvent } from '../leadership/task.js';
 import { settlesWithin } from '../with-timeout.js';
 import { BREAKS_MAX, BYTES_MAX, measureItem, WAIT_MS, type Call, type Suspect } from './attempt-record.js';
@@ -33,7 +33,7 @@ export interface TermOwner {
   readonly exchange: BacklogExchange;
   readonly attempts: Attempts;
   readonly position: Position;
-  readonly election: Leadership;
+  readonly election: NodeLeadership;
   readonly clock: ClusterClock;
   readonly runtime: Runtime;
   readonly subjects: Subjects;

@@ -10,7 +10,7 @@ import type { EventHandler } from '../events/handler.explorer.js';
 import { Backlog } from '../leadership/backlog.js';
 import { watchSignalUse } from '../leadership/current-work.js';
 import { electionNameOf, mayWork } from '../leadership/leader-only.rules.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { TermEvent } from '../leadership/task.js';
 import { LoopBudget } from '../loop-budget.js';
 import type { StoreAccess } from '../store/store-access.js';
@@ -77,7 +77,7 @@ export class Listener {
   constructor(
     name: string,
     private readonly label: string,
-    readonly election: Leadership,
+    readonly election: NodeLeadership,
     private readonly parts: ListenerParts,
   ) {
     const { backlog } = this;

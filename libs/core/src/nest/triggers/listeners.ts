@@ -7,7 +7,7 @@ import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
 import type { ClusterEvents, ListenedType } from '../events/cluster-events.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
-import { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { ClusterLeadership, unwrapLeadership } from '../leadership/cluster-leadership.js';
 import {
   electionNameOf,
   followLead,
@@ -17,7 +17,7 @@ import {
   type Elected,
 } from '../leadership/leader-only.rules.js';
 import { ElectionAcquiredEvent, LeadershipAcquiredEvent } from '../leadership/leadership-event.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { TermEvent } from '../leadership/task.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ApplicationChange } from '../../ports/store-provider.js';
@@ -58,7 +58,7 @@ export class Listeners {
     @Inject(Tasks) private readonly tasks: Tasks,
     @Inject(Subjects) private readonly subjects: Subjects,
     @Inject(LocalNode) private readonly node: LocalNode,
-    @Inject(ClusterLeadership) offered: object,
+    @Inject(ClusterLeadership) offered: Readonly<ClusterLeadership>,
     @Inject(StoreAccess) store: StoreAccess,
     @Inject(OWN_BUS) bus: ClusterBus,
     @Inject(LeaderOffers) offers: LeaderOffers,
@@ -84,7 +84,7 @@ export class Listeners {
       store,
     };
     // Under a fake, the method itself asks that whether it leads.
-    if (offered === leadership) explorer.addRoute((handler) => this.route(handler));
+    if (unwrapLeadership(offered) === leadership) explorer.addRoute((handler) => this.route(handler));
     events.subscribe('storeReady', () => this.noteCopy(), LABEL);
     for (const type of ['leaderChanged', 'electionChanged'] as const)
       events.subscribe(type, () => this.byName.forEach((listener) => listener.noteLeader()), LABEL);
@@ -164,7 +164,7 @@ export class Listeners {
   }
 }
 
-function describeTerm({ token, signal }: Leadership, election: string | undefined): TermEvent {
+function describeTerm({ token, signal }: NodeLeadership, election: string | undefined): TermEvent {
   return election === undefined
     ? new LeadershipAcquiredEvent(token, signal, 0)
     : new ElectionAcquiredEvent(election, token, signal, 0);

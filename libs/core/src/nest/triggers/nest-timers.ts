@@ -11,17 +11,9 @@ import { trackOrigins, type TimerKind } from '../call-origin.js';
 import { describeRecurrence } from '../crons/timing/recurrence.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import { ClusterLeadership, unwrapLeadership } from '../leadership/cluster-leadership.js';
 import { hasLeaderOnly } from '../leadership/leader-only.decorator.js';
-import {
-  electionNameOf,
-  findLead,
-  followLead,
-  mayWork,
-  otherwiseOf,
-  type Elected,
-} from '../leadership/leader-only.rules.js';
-import type { Leadership } from '../leadership/leadership.js';
+import { electionNameOf, findLead, followLead, mayWork, otherwiseOf, type Elected } from '../leadership/leader-only.rules.js';
 import { copyIdentity, peekProperty } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
@@ -35,6 +27,7 @@ import { Timeouts } from './timeouts.js';
 import type { Timer, TimerJob } from './timer-job.js';
 import { TimerJobs } from './timer-jobs.js';
 import { readTimes } from './cron-times.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 
 /** The next tick of a shorter interval replaces a skipped one, so it needs no record. In milliseconds. */
 const RECORDED_MS = 60_000;
@@ -65,7 +58,7 @@ export class NestTimers {
 
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: Elected,
-    @Inject(ClusterLeadership) private readonly offered: object,
+    @Inject(ClusterLeadership) private readonly offered: Readonly<ClusterLeadership>,
     @Inject(TimerJobs) private readonly jobs: TimerJobs,
     @Inject(Timeouts) private readonly timeouts: Timeouts,
     @Inject(RunRequests) private readonly requests: RunRequests,
@@ -81,7 +74,7 @@ export class NestTimers {
   /** Call it before the `onModuleInit` of `ScheduleModule`. */
   watch(instances: ReadonlySet<object>): void {
     // Under a fake, the method itself asks that whether it leads. `init()` of a microservice calls the hook twice.
-    if (this.offered !== this.leadership || this.scheduler) return;
+    if (unwrapLeadership(this.offered) !== this.leadership || this.scheduler) return;
     const owners = [...instances].filter(hasLeaderOnly);
     if (owners.length === 0) return;
     const targets = owners.flatMap(listTimedMethods);
@@ -99,7 +92,7 @@ export class NestTimers {
         else if (timer) timer.handle = mounted;
         return timer !== undefined;
       },
-      noteWork: (job, election) => this.awaited.noteWork(job, election as Leadership),
+      noteWork: (job, election) => this.awaited.noteWork(job, election as NodeLeadership),
       now: () => this.runtime.mono(),
       isStarting: () => !this.node.isOpen,
     }));
@@ -138,11 +131,11 @@ export class NestTimers {
     return this.scheduler?.has(kind, entry) === true;
   }
 
-  private findElection({ target }: NestTimer): Leadership {
+  private findElection({ target }: NestTimer): NodeLeadership {
     return findLead(target.method, this.leadership, target.label) ?? this.leadership;
   }
 
-  private followElection({ target }: NestTimer): Leadership {
+  private followElection({ target }: NestTimer): NodeLeadership {
     return followLead(target.method, this.leadership, target.label);
   }
 

@@ -7,7 +7,7 @@ import { timeBefore } from '@nest-cluster/protocol';
 import { inBackground, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { WorkHold } from '../leadership/work-hold.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
@@ -51,7 +51,7 @@ export class Positions {
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(WorkHold) hold: WorkHold,
-    @Inject(OWN_LEADERSHIP) leadership: Leadership,
+    @Inject(OWN_LEADERSHIP) leadership: NodeLeadership,
     @Inject(RUNTIME) runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
   ) {

@@ -5,7 +5,7 @@ import { endOf } from '../application-call.js';
 import type { ClusterMessage } from '../bus/cluster-message.js';
 import { encodeError, type Thrown } from '../bus/forwarded-errors.js';
 import { mayWork } from '../leadership/leader-only.rules.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { LocalNode } from '../node/local-node.js';
 import { RepeatedCalls, type Source } from './repeated-calls.js';
 import type { StartRuns } from './start-runs.js';
@@ -53,7 +53,7 @@ export class RunAnswers {
   constructor(
     private readonly timed: TimedMethod,
     private readonly topic: string,
-    private readonly findElection: () => Leadership,
+    private readonly findElection: () => NodeLeadership,
     private readonly parts: AnswerParts,
   ) {
     this.repeated = new RepeatedCalls(parts.closing, parts.runtime);
@@ -113,7 +113,7 @@ export class RunAnswers {
   }
 
   /** Such a node repeats its request after an error, and after five seconds without an answer. */
-  private answerFormer(election: Leadership): RunAnswer {
+  private answerFormer(election: NodeLeadership): RunAnswer {
     const { node, runtime, closing, report } = this.parts;
     if (!node.isOpen || !mayWork(election)) throw election.refusal();
     const since = runtime.mono() - FORMER_MS;

@@ -15,10 +15,10 @@ import { currentOrigin, dateOrigin, type CallOrigin } from '../call-origin.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { InstanceMap } from '../instance-map.js';
-import type { ClusterLeadership, TimerCalls } from '../leadership/cluster-leadership.js';
+import type { MainLeadership, TimerCalls } from '../leadership/main-leadership.js';
 import { isInsideWork } from '../leadership/current-work.js';
 import { electionNameOf, findLead, otherwiseOf } from '../leadership/leader-only.rules.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { declarationOf, type Declaration } from '../methods.js';
 import { LocalNode } from '../node/local-node.js';
 import { TextLogger } from '../text-logger.js';
@@ -60,7 +60,7 @@ export class RunRequests implements TimerCalls {
   private readonly listeners = new Set<string>();
 
   constructor(
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(StartRuns) private readonly starts: StartRuns,
@@ -68,7 +68,7 @@ export class RunRequests implements TimerCalls {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    leadership.runRequests = this;
+    leadership.register({ runRequests: this });
     explorer.inspect({ handler: (_method, label) => void this.listeners.add(label) });
     node.register('requests for runs', {
       opened: () => events.names.endStart(),
@@ -102,7 +102,7 @@ export class RunRequests implements TimerCalls {
     }
   }
 
-  admitCall(instance: object, method: object, isPlain: boolean, election: Leadership): boolean {
+  admitCall(instance: object, method: object, isPlain: boolean, election: NodeLeadership): boolean {
     const origin = currentOrigin();
     if (origin && 'noteWork' in origin) origin.noteWork?.(election);
     const target = isPlain && !otherwiseOf(method) ? this.findTarget(instance, method) : undefined;
@@ -140,7 +140,7 @@ export class RunRequests implements TimerCalls {
     return this.targets.get(instance)?.get(declarationOf(method));
   }
 
-  private findElection(method: object, label: string): Leadership {
+  private findElection(method: object, label: string): NodeLeadership {
     return findLead(method, this.leadership, label.replace('.super.', '.')) ?? this.leadership;
   }
 

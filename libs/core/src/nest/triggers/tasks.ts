@@ -18,6 +18,7 @@ import { FailingWork } from '../owners/failing-work.js';
 import { OpenedEntries } from '../owners/opened-entries.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 
 type Loss = Extract<ClusterEvent, { readonly type: 'leadershipLost' | 'electionLost' }>;
 type TermChange = TermEvent | Loss;
@@ -39,7 +40,7 @@ export class Tasks {
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(OWN_LEADERSHIP)
     private readonly own: Pick<
-      ClusterLeadership,
+      MainLeadership,
       'createFence' | 'findElection' | 'declared' | 'departures' | 'deputyEvents'
     >,
     @Inject(LocalNode) private readonly node: LocalNode,

@@ -1,10 +1,10 @@
 /** A leader-only `@Timeout()` runs once its process leads, unless some node has run it since that process started (L15). */
 import { Inject, Injectable } from '@nestjs/common';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { runTick } from '../leadership/current-work.js';
 import { mayWork } from '../leadership/leader-only.rules.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_EVENTS, OWN_LEADERSHIP } from '../tokens.js';
 import { StartRuns } from './start-runs.js';
@@ -17,7 +17,7 @@ export class Timeouts {
     @Inject(StartRuns) private readonly runs: StartRuns,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_EVENTS) events: ClusterEvents,
-    @Inject(OWN_LEADERSHIP) leadership: Pick<ClusterLeadership, 'deputyEvents'>,
+    @Inject(OWN_LEADERSHIP) leadership: Pick<MainLeadership, 'deputyEvents'>,
   ) {
     const review = (): void => this.due.forEach((run) => run());
     leadership.deputyEvents.subscribe(review);
@@ -27,7 +27,7 @@ export class Timeouts {
   }
 
   /** Settles like the call, if this node comes to make it. */
-  runOnce(name: string, election: Leadership, call: () => unknown): Promise<unknown> {
+  runOnce(name: string, election: NodeLeadership, call: () => unknown): Promise<unknown> {
     return new Promise((resolve) => {
       const run = (): void => {
         if (!this.node.isOpen || !mayWork(election)) return;

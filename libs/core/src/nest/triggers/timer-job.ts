@@ -16,7 +16,7 @@ import { readRecurrence } from '../crons/timing/recurrence.js';
 import type { LeaderOffers } from '../elections/leader-offers.js';
 import type { YieldingCandidate } from '../elections/yielding-candidate.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import type { Leadership } from '../leadership/leadership.js';
+import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { LocalNode } from '../node/local-node.js';
 import { TextLogger } from '../text-logger.js';
 import { DoneTicks } from './done-ticks.js';
@@ -32,7 +32,7 @@ export type TimerTimes = Omit<Timing, 'schedule'>;
 export interface Timer {
   readonly name: string;
   readonly label: string;
-  readonly election: Leadership;
+  readonly election: NodeLeadership;
   readonly times: TimerTimes;
   /** Since when the timer has been on in this process, in monotonic time. */
   readonly since: number;

@@ -10,7 +10,7 @@ import { RecordCache } from '../crons/storing/record-cache.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import { YieldingCandidate } from '../elections/yielding-candidate.js';
 import type { ClusterEvents } from '../events/cluster-events.js';
-import type { ClusterLeadership } from '../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../leadership/main-leadership.js';
 import { mainOf } from '../leadership/deputy-leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
@@ -37,7 +37,7 @@ export class TimerJobs {
     @Inject(LocalNode) node: LocalNode,
     @Inject(OWN_EVENTS) events: ClusterEvents,
     @Inject(LeaderOffers) offers: LeaderOffers,
-    @Inject(OWN_LEADERSHIP) leadership: Pick<ClusterLeadership, 'deputyEvents'>,
+    @Inject(OWN_LEADERSHIP) leadership: Pick<MainLeadership, 'deputyEvents'>,
     @Inject(RUNTIME) runtime: Runtime,
   ) {
     this.parts = { jobs, records, placement, candidate, hold, clock, node, events, offers, runtime };

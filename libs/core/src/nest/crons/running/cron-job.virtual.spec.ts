@@ -7,7 +7,7 @@ import {
   type RegisterOperation,
 } from '@nest-cluster/protocol';
 import { StoreValue } from '../../../planes/index.js';
-import type { LeaderAttempt } from '../../leadership/leadership.js';
+import type { LeaderAttempt } from '../../leadership/node-leadership.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { NODE_RUNTIME } from '../../../ports/runtime.js';
 import { jobSettingsOf, type JobSettings } from '../declaring/job-options.js';

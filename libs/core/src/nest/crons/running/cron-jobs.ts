@@ -9,9 +9,9 @@ import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { LeaderOffers } from '../../elections/leader-offers.js';
 import type { ClusterEvents } from '../../events/cluster-events.js';
 import { HandlerExplorer } from '../../events/handler.explorer.js';
-import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../../leadership/main-leadership.js';
 import { electionNameOf, followLead, isLeaderOnly } from '../../leadership/leader-only.rules.js';
-import type { Leadership } from '../../leadership/leadership.js';
+import type { NodeLeadership } from '../../leadership/node-leadership.js';
 import { declarationOf } from '../../methods.js';
 import { LocalNode } from '../../node/local-node.js';
 import { TextLogger } from '../../text-logger.js';
@@ -50,7 +50,7 @@ export class CronJobs {
     @Inject(RecordCache) private readonly records: RecordCache,
     @Inject(RunKeeper) private readonly history: RunKeeper,
     @Inject(JobPlacement) private readonly placement: JobPlacement,
-    @Inject(OWN_LEADERSHIP) leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) leadership: MainLeadership,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
@@ -114,7 +114,7 @@ export class CronJobs {
   }
 
   /** Returns a function that ends the job with its module. Throws `CLUSTER_HANDLER_INVALID` if its name is taken. */
-  add(method: JobMethod, leadership: Leadership): () => void {
+  add(method: JobMethod, leadership: NodeLeadership): () => void {
     const { key, label, timing, formerKeys } = method;
     for (const each of [key, ...formerKeys]) {
       const other = this.jobs.get(each) ?? this.renamed.get(each);

@@ -8,7 +8,7 @@ import type {
   SchedulerEffect,
 } from '@nest-cluster/protocol';
 import type { ClusterClock } from '../../coordination/cluster-clock.js';
-import type { Leadership } from '../../leadership/leadership.js';
+import type { NodeLeadership } from '../../leadership/node-leadership.js';
 import type { Declaration } from '../../methods.js';
 import type { JobSettings } from '../declaring/job-options.js';
 import type { JobPlacement } from '../placing/job-placement.js';
@@ -68,7 +68,7 @@ export interface JobParts extends OwnerParts {
   };
   readonly placement: Pick<JobPlacement, 'offer' | 'findPlacement' | 'offersOf'>;
   /** The election of the method. */
-  readonly leadership: Leadership;
+  readonly leadership: NodeLeadership;
   readonly clock: ClusterClock;
   /** In maintenance mode the job starts no run, as on a node that is still starting (R9). */
   readonly holdsWork?: boolean;

@@ -7,7 +7,7 @@ import { ClusterError, isUp, voterIdAmong, type NodeName, type RegisterStatus } 
 import { Registers, type VoterNews } from '../../../planes/index.js';
 import type { ClusterView } from '../../../ports/control-plane.js';
 import type { Runtime } from '../../../ports/runtime.js';
-import type { ClusterLeadership } from '../../leadership/cluster-leadership.js';
+import type { MainLeadership } from '../../leadership/main-leadership.js';
 import type { ResolvedOptions } from '../../options/resolve-options.js';
 import { listOptions, unusedVotingOptions, votingConfig } from '../../options/voting-options.js';
 import { OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
@@ -36,7 +36,7 @@ export class VoterLifecycle implements Standing {
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(Registers) private readonly registers: Registers,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: ClusterLeadership,
+    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(LossReporter) readonly losses: LossReporter,
     @Inject(ClusterWarnings) warnings: ClusterWarnings,
     @Inject(MeshNode) private readonly node: MeshNode,
