@@ -55,7 +55,7 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
     this.since = runtime.wall();
-    joining.takeHistory = (told) => this.takeHistory(told);
+    joining.histories.subscribe((told) => this.takeHistory(told));
     rpc.onNews('termEnd', (end) => isRecord(end) && this.keepTermEnd(end));
     rpc.onNews('action', (action) => {
       if (!isRecord(action)) return;

@@ -2,6 +2,7 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { Cluster, ClusterStore, type ClusterEvents, type ClusterNode } from '@nest-cluster/core';
 import { isRecord, OWN_CLUSTER, OWN_EVENTS } from '@nest-cluster/core/internal';
+import { Subject } from 'rxjs';
 import { NodeRpc } from '../peers/node-rpc.js';
 import type { EventData } from './event-record.js';
 
@@ -17,8 +18,8 @@ export interface ToldHistory {
 
 @Injectable()
 export class Joining implements OnModuleInit, OnApplicationShutdown {
-  /** Gets the history of an older node, just before the joining ends. */
-  takeHistory: (told: ToldHistory) => void = () => undefined;
+  /** Emits the history of an older node, just before the joining ends. */
+  readonly histories = new Subject<ToldHistory>();
   private state: 'waiting' | 'asking' | 'joined' = 'waiting';
   private subscriptions: readonly (() => void)[] = [];
 
@@ -56,7 +57,7 @@ export class Joining implements OnModuleInit, OnApplicationShutdown {
       const answer = await this.rpc.ask(name, 'history').catch(() => undefined);
       const { since, events } = isRecord(answer) ? answer : {};
       if (typeof since !== 'number' || !Array.isArray(events)) continue;
-      this.takeHistory({ since, events: events.filter(isRecord), older });
+      this.histories.next({ since, events: events.filter(isRecord), older });
       break;
     }
     this.state = 'joined';

@@ -61,8 +61,7 @@ export interface ChosenSchema {
 
 export class Schema {
   private readonly logger = new TextLogger('ClusterPostgres');
-  /** Called when rows of this cluster appear in another schema, and with undefined when they are gone. */
-  reportSplit = (text: string | undefined): void => {
+  private reportSplit = (text: string | undefined): void => {
     if (text !== undefined)
       this.logger.warn(`${text}; move the tables as described in docs/deploy/orms.md if need be`);
   };
@@ -90,6 +89,11 @@ export class Schema {
     this.own = schema ?? ownSchemaFor(this.ofUrl);
     const named = this.ofUrl !== undefined && isSchemaName(this.ofUrl) ? [this.ofUrl] : [];
     this.fallbacks = schema === undefined ? [...named, PUBLIC] : [];
+  }
+
+  /** Calls `report`, instead of the log, when rows of this cluster appear in another schema, and with undefined when they are gone. */
+  watchSplit(report: (text: string | undefined) => void): void {
+    this.reportSplit = report;
   }
 
   /** All tables appear together, so that backups, subscribers and transactions do not meet a new one at some later first use. */

@@ -23,19 +23,21 @@ export class ServerFacts {
   hasLaggingStandby = false;
   /** Commits do not wait for the disk, whatever a transaction sets. */
   isFsyncOff = false;
-  /** Called when the server may have restarted, or another one has taken over. */
-  reportNewEra = (): void => undefined;
   private era: string | undefined;
   private readAt = -Infinity;
 
-  constructor(private readonly database: Pick<Database, 'query'>) {}
+  constructor(
+    private readonly database: Pick<Database, 'query'>,
+    /** Called when the server may have restarted, or another one has taken over. */
+    private readonly reportNewEra?: () => void,
+  ) {}
 
   /**
    * Reads them again after a while. Never rejects. Call it after another request, and not during one, so that it needs no
    * further connection. `era`: that of the leases, if the request has read it.
    */
   async refresh(era = this.era): Promise<void> {
-    if (this.era !== undefined && era !== this.era) this.reportNewEra();
+    if (this.era !== undefined && era !== this.era) this.reportNewEra?.();
     this.era = era;
     if (monotonicMs() - this.readAt < INTERVAL_MS) return;
     this.readAt = monotonicMs();

@@ -26,7 +26,7 @@ export class Session {
   readonly id = randomBytes(8).toString('hex');
   /** True behind a pooler such as PgBouncer, which does not deliver notifications. */
   isPooled = true;
-  notified: (payload: string, channel: string) => void = () => undefined;
+  private notified: (payload: string, channel: string) => void = () => undefined;
   private keepsPlans = false;
   /** By their text without the tag. There are a few for each table. */
   private readonly prepared = new Map<string, { readonly text: string; readonly name: string }>();
@@ -49,6 +49,10 @@ export class Session {
       },
       attempt,
     );
+  }
+
+  watchNotifications(notified: (payload: string, channel: string) => void): void {
+    this.notified = notified;
   }
 
   get ended(): AbortSignal {

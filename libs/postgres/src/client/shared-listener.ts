@@ -59,7 +59,9 @@ export class SharedListener {
 
   /** Only a statement shows that the connection is silent. */
   private async probeSession(session: Session): Promise<void> {
-    session.notified = (payload, name) => this.channels.get(name)?.forEach((heard) => heard(payload));
+    session.watchNotifications((payload, name) =>
+      this.channels.get(name)?.forEach((heard) => heard(payload)),
+    );
     for (;;) {
       await pause(TIMEOUT_MS, session.ended, BACKGROUND_RUNTIME);
       await this.execute('select');

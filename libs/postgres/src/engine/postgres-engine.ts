@@ -50,7 +50,7 @@ async function connectCluster(
     sendNow: (sql, values) => [database, direct].forEach((each) => each?.sendNow?.(sql, values)),
   };
   const urgent: Database = { ...shared, ...(database.queryFirst && { query: database.queryFirst }) };
-  const facts = new ServerFacts(shared);
+  const facts = new ServerFacts(shared, () => schedules.transactions.renewIdentity());
   const schema = new Schema(shared, settings, cluster);
   // All traffic whose amount the application decides takes turns, so that it never has more than one of the two connections.
   const bulk = laneOf(shared);
@@ -63,7 +63,6 @@ async function connectCluster(
   };
   const pubSub = new PostgresPubSub(laneOf(bulk), schema, cluster);
   const schedules = new ScheduleTable(laneOf(bulk), schema, cluster);
-  facts.reportNewEra = () => schedules.transactions.renewIdentity();
   const contacts = contactTable(urgent, schema);
   // Aurora refuses the statement, which only shortens a wait.
   const intactMs = async (signal: AbortSignal): Promise<number> =>
@@ -81,7 +80,7 @@ async function connectCluster(
     space: (name) => spaces[name],
     storeHeadAtLock: () => spaces.locks.storeHead,
     intactMs,
-    watchSplit: (report) => void (schema.reportSplit = report),
+    watchSplit: (report) => schema.watchSplit(report),
     close: async () => [pubSub, database, direct].forEach((each) => each?.close?.()),
   };
 }

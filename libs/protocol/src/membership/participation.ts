@@ -69,6 +69,13 @@ export class Participation {
       this.disseminator,
       this.dialer,
       new PartitionDetector(context),
+      (record) => this.suspicions.drop(record),
+      (record) => {
+        this.suspicions.drop(record);
+        this.probes.drop(record);
+        this.prober.unwatch(record);
+        this.nameConflicts.nameFreed(record);
+      },
     );
     this.suspicions = new Suspicions(context, this.transitions, this.disseminator);
     this.probes = new Probes(context, this.disseminator, this.dialer, this.health, {
@@ -122,13 +129,6 @@ export class Participation {
       this.suspicions,
       nameConflicts,
     );
-    this.transitions.onCleared = (record) => this.suspicions.drop(record);
-    this.transitions.onDown = (record) => {
-      this.suspicions.drop(record);
-      this.probes.drop(record);
-      this.prober.unwatch(record);
-      this.nameConflicts.nameFreed(record);
-    };
     this.prober.start();
   }
 

@@ -40,8 +40,7 @@ export class LeaderOffers {
   readonly changes = new Subject<void>();
   /** Emits the name of an election when a node that had entered it by itself has left it, or is gone. */
   readonly withdrawals = new Subject<string>();
-  /** Whether a node is a candidate because the election is open. */
-  joinsOpen: (incarnation: string, election: string) => boolean = () => false;
+  private joinsOpen: (incarnation: string, election: string) => boolean = () => false;
   /** The keys of this node's methods, by election. */
   private readonly methods = new Map<string | undefined, Set<string>>();
   private readonly byNode = new Map<string, Offerer>();
@@ -67,6 +66,11 @@ export class LeaderOffers {
     });
     explorer.inspect({ instance: (instance) => this.offerMethods(instance) });
     node.register('leader offers', { bound: () => this.offer(KNOWN) });
+  }
+
+  /** `joinsOpen` says whether a node is a candidate because the election is open. */
+  registerOpenings(joinsOpen: LeaderOffers['joinsOpen']): void {
+    this.joinsOpen = joinsOpen;
   }
 
   findOfferer(incarnation: string | undefined): Offerer | undefined {

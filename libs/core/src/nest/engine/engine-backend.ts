@@ -88,10 +88,10 @@ export class EngineBackend implements Backend {
       this.sessionRecords.open(connection.records, requests, store.watchRefusals('keep web sessions'));
     }
     if (connection.counts) this.requestCounts.open(connection.counts, store);
-    this.table.hasEarlierWrites = () => {
+    this.table.registerStore(() => {
       const head = connection.storeHeadAtLock?.();
       return head !== undefined && store.hasReached(head);
-    };
+    });
     this.logger.log(`${plane.self.name} is in cluster ${cluster}, and talks only to ${engine.name}`);
     for (const line of options.unusedWithEngine)
       this.warnings.raise('CLUSTER_OPTION_UNUSED', line, { about: line });
@@ -123,7 +123,7 @@ export class EngineBackend implements Backend {
         keepsName: true,
       },
       self: plane.self,
-      join: () => (plane.listeners = [node, ...node.parts]),
+      join: () => plane.subscribe([node, ...node.parts]),
       orRefusal: (wait) => wait,
     };
   }

@@ -36,7 +36,7 @@ export class LeftData {
   }
 
   private watchStore(store: MirrorStore): void {
-    this.backup.afterImport = () => removeMark(store, MARK);
+    this.backup.registerLastStep(() => removeMark(store, MARK));
     const { meshDirectory } = this.options;
     if (meshDirectory !== undefined && hasMeshData(meshDirectory)) this.warnUntilImport(store, meshDirectory);
   }

@@ -103,8 +103,7 @@ export class HandlerExplorer implements HandlerInstances {
   private readonly routes: Route[] = [];
   private readonly lastEnds: (() => void)[] = [];
   hasHandlers = false;
-  /** A second name by which a pattern can select the event. */
-  findAlias: (event: ClusterEvent) => string | undefined = () => undefined;
+  private findAlias: ((event: ClusterEvent) => string | undefined) | undefined;
 
   constructor(
     @Inject(DiscoveryService) private readonly discovery: DiscoveryService,
@@ -113,6 +112,11 @@ export class HandlerExplorer implements HandlerInstances {
     @Inject(LazyModuleLoader) private readonly lazyModules: LazyModuleLoader,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
+
+  /** `findAlias` returns a second name by which a pattern can select the event. */
+  registerAliases(findAlias: (event: ClusterEvent) => string | undefined): void {
+    this.findAlias = findAlias;
+  }
 
   register<Kind extends keyof HandlerKinds>(kind: Kind, connect: Connect<HandlerKinds[Kind]>): void {
     this.kinds.set(kind, connect);
@@ -337,7 +341,7 @@ export class HandlerExplorer implements HandlerInstances {
     const matches = (event: ClusterEvent): boolean => {
       const subject = subjectOf(event);
       if (subject === undefined || matchesName(subject)) return true;
-      const alias = this.findAlias(event);
+      const alias = this.findAlias?.(event);
       return alias !== undefined && matchesName(alias);
     };
     for (const route of this.routes) {

@@ -21,7 +21,7 @@ export class NamedLeadership extends NodeLeadership {
   /** Set while the election is open for the whole cluster. */
   openingId: string | undefined;
   /** Asks the cluster whether that opening still holds. The copy of this node may lag, and nobody may begin closed work (L20). */
-  confirm: (() => Promise<boolean>) | undefined;
+  private confirm: (() => Promise<boolean>) | undefined;
   /** This node goes first in an election that no node can have led before, and has not begun yet (L21). */
   isNew = false;
   isClosed = false;
@@ -39,6 +39,15 @@ export class NamedLeadership extends NodeLeadership {
     readonly role?: OpenRole,
   ) {
     super(parts);
+  }
+
+  /** Each new term first waits for `confirm`, unless an earlier opening has given one. */
+  requireConfirmation(confirm: () => Promise<boolean>): void {
+    this.confirm ??= confirm;
+  }
+
+  forgetOpening(): void {
+    this.openingId = this.confirm = undefined;
   }
 
   override refusal(): ClusterError {

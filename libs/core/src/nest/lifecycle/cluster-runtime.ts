@@ -51,7 +51,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
     @Inject(StoreAccess) store: StoreAccess,
   ) {
     node.gate.define('hooks', () => this.phase !== 'created');
-    store.joinFor = (wait) => this.joinFor(wait);
+    store.registerJoin((wait) => this.joinFor(wait));
     node.register('held events', { closing: () => events.abandonHold() });
     watchFailures(modules, {
       failed: (phase) => this.leaveAfterFailure(phase),

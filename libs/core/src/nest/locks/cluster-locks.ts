@@ -192,7 +192,7 @@ export class ClusterLocks {
         const lock = await traced('lock wait', {}, () => this.wait(claim));
         if (typeof lock === 'string') return resolve(null);
         resolve(lock);
-        if (claim.state === 'holding') await new Promise<void>((finished) => (claim.finished = finished));
+        if (claim.state === 'holding') await claim.awaitFinish();
       };
       this.call(key, options, hold).catch(reject);
     });

@@ -28,10 +28,8 @@ export class LockClaim {
   state: 'waiting' | 'holding' | 'lost' | 'released' = 'waiting';
   /** Set while the function of `run` is under way. */
   work: Promise<unknown> | undefined;
-  /** Called when the holder has nothing more to finish: the lock is released or lost, or the shutdown has interrupted it. */
-  finished: (() => void) | undefined;
-  /** Called when the lock is lost while it is held. It costs less than the signal. */
-  onLost: ((error: ClusterError, cause: LeaseLoss) => void) | undefined;
+  private finished: (() => void) | undefined;
+  private onLost: ((error: ClusterError, cause: LeaseLoss) => void) | undefined;
   /** The call has waited for another holder. */
   hasWaited = false;
   /** Names of its registers. */
@@ -61,6 +59,16 @@ export class LockClaim {
     private readonly lost: () => void,
   ) {
     this.names = request.keys.map(nameOf);
+  }
+
+  /** Resolves when the holder has nothing more to finish: the lock is released or lost, or the shutdown has interrupted it. */
+  awaitFinish(): Promise<void> {
+    return new Promise((finished) => (this.finished = finished));
+  }
+
+  /** Calls `onLost` if the lock is lost while it is held. That costs less than the signal. */
+  watchLoss(onLost: (error: ClusterError, cause: LeaseLoss) => void): void {
+    this.onLost = onLost;
   }
 
   get signal(): AbortSignal {

@@ -86,14 +86,14 @@ function watchLoss(lock: Lock, label: string, hold?: GateControl['hold']): void 
   const claim = Lock.claimOf(lock);
   if (claim === undefined) return;
   const abortRun = hold?.(() => claim.reviewLeases());
-  claim.onLost = (error, cause) => {
+  claim.watchLoss((error, cause) => {
     const then = abortRun
       ? 'The signal of its run is aborted'
       : 'The store refuses its writes, and ClusterLocks.signal is aborted';
     const advice = ADVICE[cause] ?? '';
     new TextLogger('ClusterLocks').warn(`${label} was still working when ${error.message}. ${then}${advice}`);
     abortRun?.(error, cause);
-  };
+  });
 }
 
 /** An automatic mock calls no callback. The method runs all the same, unless the mock rejects. */

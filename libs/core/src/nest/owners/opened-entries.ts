@@ -88,7 +88,7 @@ export class OpenedEntries {
   end(name: string, id: string): void {
     const election = this.leadership.entered.get(name);
     if (election?.openingId !== id) return;
-    if (this.leadership.declared.has(name)) return void (election.openingId = election.confirm = undefined);
+    if (this.leadership.declared.has(name)) return election.forgetOpening();
     const copied = this.peek(name);
     if (isOpen(copied) && copied.id === id) this.closedEarly.add(name);
     election.isClosed = true;
@@ -126,11 +126,11 @@ export class OpenedEntries {
     election.openingId = id;
     this.placement.reviewLater();
     if (this.leadership.declared.has(name)) return;
-    election.confirm ??= async () => {
+    election.requireConfirmation(async () => {
       const opening = readOpening((await this.store.read(OPENING_PREFIX + name)).value);
       if (isOpen(opening) && opening.id === id) return true;
       this.end(name, id);
       return false;
-    };
+    });
   }
 }

@@ -63,8 +63,10 @@ export class Placement implements Placing {
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     leadership.register({ placing: this });
-    methods.joinsOpen = (incarnation, name) =>
-      leadership.entered.get(name)?.openingId !== undefined && offers.hasPattern(incarnation, name);
+    methods.registerOpenings(
+      (incarnation, name) =>
+        leadership.entered.get(name)?.openingId !== undefined && offers.hasPattern(incarnation, name),
+    );
     bus.handle(MOVE_TOPIC, ({ body }) => this.answerMove(body as MoveRequest), { concurrency: 1_000 });
     node.register('placement', {
       enter: ({ incarnation }) => void (this.balancer = new Balancer(incarnation, options.rebalanceAfterMs)),

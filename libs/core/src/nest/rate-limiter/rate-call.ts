@@ -27,7 +27,7 @@ export class RateCall {
   hasTurn = false;
   /** True once the call was found to fit into its `waitMs`. It then outlasts a time without decisions. */
   isAdmitted = false;
-  onEnd: (() => void) | undefined;
+  private onEnd: (() => void) | undefined;
   private resolve!: (retryAfterMs: number) => void;
   private reject!: (reason: unknown) => void;
   private overdue = 0;
@@ -45,6 +45,10 @@ export class RateCall {
       this.resolve = resolve;
       this.reject = reject;
     });
+  }
+
+  watchEnd(onEnd: () => void): void {
+    this.onEnd = onEnd;
   }
 
   /** If answers take longer than a call may be late, only a turn that lies this far ahead can be met. */

@@ -48,7 +48,7 @@ export class RateQueue {
       call.isAdmitted = true;
       plan.waitingCost += request.cost;
     } else this.wake();
-    call.onEnd = () => this.removeCall(call);
+    call.watchEnd(() => this.removeCall(call));
   }
 
   private wake(): void {

@@ -24,10 +24,10 @@ export class ChangeReporter {
     @Inject(OWN_STORE) store: ClusterStore,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
-    events.judgeChange = (event) => {
+    events.registerJudge((event) => {
       if (!(event instanceof StoreWrittenEvent)) return 'end';
       return store.keySpace.read(event.key) ? 'current' : 'outdated';
-    };
+    });
     store.keySpace.changes.subscribe((change) => {
       store.indexes.changed(change.key, change.type === 'written' ? change.value : undefined);
       this.report(change);

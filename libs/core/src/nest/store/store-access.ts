@@ -25,8 +25,7 @@ export class StoreAccess {
   isReplaying = false;
   /** A write from before the copy would look like an old entry, and no leader-only listener would get it (L11). */
   isFollowed = false;
-  /** Lets the node join if `wait` may hold up `onModuleInit` (N17). Rejects if that fails. */
-  joinFor: ((wait: Promise<unknown>) => Promise<void>) | undefined;
+  private joinFor: ((wait: Promise<unknown>) => Promise<void>) | undefined;
   private alarm: Cancel | undefined;
   /** Number of deferred calls, and the turn of the last one. */
   private deferred = 0;
@@ -49,6 +48,11 @@ export class StoreAccess {
       closing: () => this.alarm?.(),
       closed: () => (this.provider = undefined),
     });
+  }
+
+  /** `joinFor` lets the node join if `wait` may hold up `onModuleInit` (N17). It rejects if that fails. */
+  registerJoin(joinFor: (wait: Promise<unknown>) => Promise<void>): void {
+    this.joinFor = joinFor;
   }
 
   /** True once this node has the store (S7). */

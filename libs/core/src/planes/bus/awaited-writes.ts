@@ -22,11 +22,20 @@ const MARK_BYTES_MAX = 256;
 export type WriteMark = readonly number[];
 
 export class AwaitedWrites {
-  /** Set while messages wait. A counter calls it when it may have reached more. */
-  review: (() => void) | undefined;
+  private waiter: (() => void) | undefined;
   private readonly counters = KINDS.map(() => NO_COUNTER);
   private readonly own = KINDS.map(() => 0);
   private message: BusMessageOf<'message'> | undefined;
+
+  /** Set while messages wait. A counter calls it when it may have reached more. */
+  get review(): (() => void) | undefined {
+    return this.waiter;
+  }
+
+  /** `undefined` ends the watch. */
+  watchCounters(review: (() => void) | undefined): void {
+    this.waiter = review;
+  }
 
   setCounter(kind: (typeof KINDS)[number], counter: WriteCounter): void {
     this.counters[KINDS.indexOf(kind)] = counter;

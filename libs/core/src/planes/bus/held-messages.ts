@@ -153,7 +153,7 @@ export class HeldMessages {
 
   private watch(): void {
     const isWaiting = this.senders.size > 0;
-    this.writes.review = isWaiting ? this.review : undefined;
+    this.writes.watchCounters(isWaiting ? this.review : undefined);
     if (isWaiting === (this.timer !== undefined)) return;
     this.timer?.();
     this.timer = isWaiting ? this.runtime.every(CHECK_MS, this.review) : undefined;

@@ -76,7 +76,7 @@ export class DataPlane {
     const { transport, store } = this;
     if (transport === undefined)
       throw new ClusterError('CLUSTER_NOT_STARTED', 'the data plane is not listening yet');
-    store.listener = listener;
+    store.subscribe(listener);
     this.current = new DataPlaneIncarnation(
       this.config,
       {
@@ -188,7 +188,7 @@ export class DataPlane {
 
   async close(): Promise<void> {
     // The caller closes the store, so do not report it as stopped.
-    this.store.listener = undefined;
+    this.store.subscribe(undefined);
     for (const machine of this.config.machines) machine.close();
     this.stop('the store is closed');
     await this.transport?.close();

@@ -49,7 +49,7 @@ export class ReplicatedStore implements StoreProvider {
   private isObserver = false;
   /** Recovery mode that all nodes agreed on. Kept for the next incarnation. */
   recovery: RecoveryMode;
-  listener: StoreProviderListener | undefined;
+  private listener: StoreProviderListener | undefined;
 
   constructor(
     private readonly options: StoreOptions,
@@ -61,6 +61,11 @@ export class ReplicatedStore implements StoreProvider {
       lacksQuorum: (ack) => this.current?.machine.lacksQuorum(ack) ?? false,
       noteBusy: () => this.listener?.busy?.(),
     });
+  }
+
+  /** `undefined` ends the subscription. */
+  subscribe(listener: StoreProviderListener | undefined): void {
+    this.listener = listener;
   }
 
   /** A node whose name is taken receives no updates, so its store is not ready (S7). */

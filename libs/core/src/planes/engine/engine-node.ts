@@ -28,7 +28,7 @@ export class EngineNode implements Membership, Messaging {
   /** For the leader and the elections by name. */
   readonly leases: LeaseServer;
   /** Called in this order. */
-  listeners: readonly ControlPlaneListener[] = [];
+  private listeners: readonly ControlPlaneListener[] = [];
   self: NodeInfo;
   private current: EngineIncarnation | undefined;
   private hasLeft = false;
@@ -59,6 +59,10 @@ export class EngineNode implements Membership, Messaging {
       },
       noteMesh: () => this.current?.fence.driver.feed({ type: 'doubt' }),
     });
+  }
+
+  subscribe(listeners: readonly ControlPlaneListener[]): void {
+    this.listeners = listeners;
   }
 
   get isMember(): boolean {

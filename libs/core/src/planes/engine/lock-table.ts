@@ -53,8 +53,7 @@ export class EngineLockTable implements RegisterTable {
   /** No node follows the locks of others. */
   readonly gaps = undefined;
   life: LockLife | undefined;
-  /** The owner of the store replaces this. */
-  hasEarlierWrites = (): boolean => false;
+  private isStoreCurrent: (() => boolean) | undefined;
   private readonly calls = new TransientMap<
     number,
     { readonly key: string; readonly value: string | undefined; readonly call: Call }
@@ -65,6 +64,15 @@ export class EngineLockTable implements RegisterTable {
     readonly acceptsBestEffort: boolean,
     private readonly runtime: Runtime,
   ) {}
+
+  /** The store opens after this table exists. `isCurrent` says whether its copy has all writes from before the last lock. */
+  registerStore(isCurrent: () => boolean): void {
+    this.isStoreCurrent = isCurrent;
+  }
+
+  hasEarlierWrites(): boolean {
+    return this.isStoreCurrent?.() ?? false;
+  }
 
   get isRunning(): boolean {
     return this.life !== undefined;

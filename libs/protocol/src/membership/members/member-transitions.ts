@@ -11,16 +11,15 @@ import { memberOf, type MemberRecord } from './member-record.js';
 import type { PartitionDetector } from './partition-detector.js';
 
 export class MemberTransitions {
-  /** Called after a member went down. */
-  onDown: (record: MemberRecord) => void = () => {};
-  /** Called after a suspicion was refuted or a member came back. */
-  onCleared: (record: MemberRecord) => void = () => {};
-
   constructor(
     private readonly context: MembershipContext,
     private readonly disseminator: Disseminator,
     private readonly dialer: Dialer,
     private readonly partitionDetector: PartitionDetector,
+    /** Called after a suspicion was refuted or a member came back. */
+    private readonly onCleared: (record: MemberRecord) => void,
+    /** Called after a member went down. */
+    private readonly onDown: (record: MemberRecord) => void,
   ) {}
 
   /** Adds an unknown node; null if the limit is reached (W5). */

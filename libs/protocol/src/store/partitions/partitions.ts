@@ -140,15 +140,13 @@ export class Partitions {
     const ofSender = recordOf(sender.node.incarnation) ?? merging[0];
     // A `keep` reports only what it has dropped.
     if (ofSender === undefined || this.chosen?.kind === 'keep') return take();
-    state.entries.tally = (what, key, writer) => {
+    state.entries.tallyDuring(take, (what, key, writer) => {
       const record = recordOf(writer.incarnation) ?? ofSender;
       const { report } = record;
       const isListed = what === 'conflicts' && report.conflictKeys.length < options.reportKeysMax;
       const conflictKeys = isListed ? [...report.conflictKeys, key] : report.conflictKeys;
       record.report = { ...report, [what]: report[what] + 1, conflictKeys };
-    };
-    take();
-    state.entries.tally = undefined;
+    });
   }
 
   /** The changes of the peer are fetched, or the peer is gone. */

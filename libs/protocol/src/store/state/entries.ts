@@ -41,7 +41,7 @@ export class Entries {
   merges = 0;
   conflicts = 0;
   resolverFailures = 0;
-  tally: Tally | undefined;
+  private tally: Tally | undefined;
   private readonly causes: Cause[] = [];
   /** Keys with too many siblings. One node of the side writes the resolved value (S3, W5). */
   readonly overfull = new Set<string>();
@@ -57,6 +57,13 @@ export class Entries {
     private readonly siblingsMax: number,
     private readonly skewMaxMs: number,
   ) {}
+
+  /** Tells `tally` of each change that `act` makes. */
+  tallyDuring(act: () => void, tally: Tally): void {
+    this.tally = tally;
+    act();
+    this.tally = undefined;
+  }
 
   get size(): number {
     return this.table.size;

@@ -73,7 +73,7 @@ export class HistoryUpkeep {
       closed: () => keeper.close(),
     });
     placement.subscribe(() => this.wake());
-    catalog.added = () => this.wake();
+    catalog.additions.subscribe(() => this.wake());
     warnings.subscribe((code) => {
       if (code === 'CLUSTER_DECISIONS_LOST' || code === 'CLUSTER_STORE_INCOMPLETE') this.lostAt = clock.now();
     });

@@ -4,6 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
+import { Subject } from 'rxjs';
 import { StoreValue } from '../../../planes/index.js';
 import { repeatOnConflict } from '../../../ports/repeat-on-conflict.js';
 import { isRecord } from '../../../ports/unknown-value.js';
@@ -30,8 +31,8 @@ export class RunCatalog {
   private readonly histories = new Map<string, MethodHistory>();
   private store: RegisterRecords | EngineRecords;
   private engine: ReservedStore | undefined;
-  /** Called when the copy gets a history that it did not have. */
-  added: () => void = () => undefined;
+  /** Emits when the copy gets a history that it did not have. */
+  readonly additions = new Subject<void>();
 
   constructor(@Inject(Decisions) decisions: Decisions, @Inject(LocalNode) node: LocalNode) {
     const learn: RecordListener = (key, stored) => this.learn(key, stored);
@@ -107,7 +108,7 @@ export class RunCatalog {
     if (history === undefined) return void this.histories.delete(key);
     const isNew = !this.histories.has(key);
     this.histories.set(key, history);
-    if (isNew) this.added();
+    if (isNew) this.additions.next();
   }
 }
 

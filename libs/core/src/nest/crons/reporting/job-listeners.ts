@@ -13,7 +13,7 @@ export class JobListeners {
     @Inject(OWN_EVENTS) events: ClusterEvents,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
   ) {
-    explorer.findAlias = (event) => ('job' in event ? this.findHandler(event.job) : undefined);
+    explorer.registerAliases((event) => ('job' in event ? this.findHandler(event.job) : undefined));
     events.subscribe('cronFailed', ({ job, error }) => {
       const handler = this.findHandler(job);
       if (handler === undefined) events.emitFailure(error, 'job', job);

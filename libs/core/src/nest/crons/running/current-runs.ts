@@ -133,7 +133,7 @@ export class CurrentRuns {
     const refusal = outcome.refusal
       ? await this.restAfter(outcome.refusal, run, effect, gated)
       : outcome.wish;
-    run.stopWatch?.();
+    run.stopWatch();
     gated?.endWait();
     this.noteAwake(this.parts.runtime.mono());
     await this.parts.records.passWrites();

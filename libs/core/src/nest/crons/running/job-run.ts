@@ -37,9 +37,8 @@ export class JobRun {
    */
   ownsSchedule = true;
   /** Ends the watch over the right to this run. Called when the run is aborted, and when it has ended. */
-  stopWatch: (() => void) | undefined;
-  /** Called when the method itself has ended, which may be long after a timeout. */
-  methodEnded: ((hasFailed: boolean) => void) | undefined;
+  private cancelWatch: (() => void) | undefined;
+  private methodEnded: ((hasFailed: boolean) => void) | undefined;
   isCancelled = false;
   /** Set if a late lease, session or lock has aborted the run. */
   lapse: Lapse | undefined;
@@ -52,7 +51,7 @@ export class JobRun {
   /** The method has taken the signal of the leader, which aborts by itself and hides its readers. */
   hasLeaderSignal = false;
   /** An abort that may still wait. An error of the method ends that wait, because it may have the same cause. */
-  pendingAbort: (() => void) | undefined;
+  private pendingAbort: (() => void) | undefined;
   readonly waits = new RunWaits();
   readonly claimedAt: number;
   traceId: string | null = null;
@@ -87,6 +86,33 @@ export class JobRun {
     private readonly isRepeatable = true,
   ) {
     this.claimedAt = runtime.mono();
+  }
+
+  /** Ends the last watch over the right to this run, and begins another one. */
+  watchRight(begin: () => () => void): void {
+    this.stopWatch();
+    this.cancelWatch = begin();
+  }
+
+  stopWatch(): void {
+    this.cancelWatch?.();
+  }
+
+  /** Calls `ended` when the method itself has ended, which may be long after a timeout. */
+  afterMethod(ended: (hasFailed: boolean) => void): void {
+    this.methodEnded = ended;
+  }
+
+  get hasPendingAbort(): boolean {
+    return this.pendingAbort !== undefined;
+  }
+
+  deferAbort(abort: () => void): void {
+    this.pendingAbort = abort;
+  }
+
+  abortIfPending(): void {
+    this.pendingAbort?.();
   }
 
   /** For how many milliseconds the method has worked; 0 while it waits at a gate. */
@@ -125,7 +151,7 @@ export class JobRun {
     if (reason === 'closedNode') this.runtime.background(GRACE_MS, () => this.settle?.(aborted));
     this.abortSignal(error);
     this.rejectWait?.(error);
-    this.stopWatch?.();
+    this.stopWatch();
   }
 
   /** Settles like `before`, or rejects when the run is aborted. A listener on the signal would cost several times as much. */

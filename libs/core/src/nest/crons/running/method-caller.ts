@@ -63,7 +63,7 @@ export class MethodCaller {
     // A tick that never begins twice has no later attempt.
     const fence =
       this.method.rules.guarantee === 'atMostOnce' ? undefined : this.fences.createFence(run, effect);
-    if (fence) run.methodEnded = (hasFailed) => endFence(fence, hasFailed, runtime);
+    if (fence) run.afterMethod((hasFailed) => endFence(fence, hasFailed, runtime));
     const perform = (token: number, abortIfLost: () => void): Promise<RunOutcome> =>
       run.perform(
         (work) => {
@@ -85,18 +85,17 @@ export class MethodCaller {
           let abortAt = Infinity;
           const abortIfLost = (): void => {
             if (!lease.aborted || run.isAborted) return;
-            if (!run.pendingAbort && !leadership.isSuspended && leadership.holds(token))
+            if (!run.hasPendingAbort && !leadership.isSuspended && leadership.holds(token))
               return run.abort('stopped', lease.reason);
-            if (!run.pendingAbort) {
+            if (!run.hasPendingAbort) {
               const reason = this.judgeLate(run, effect.name, effect.run);
-              run.pendingAbort = () => run.abort(reason, lease.reason);
+              run.deferAbort(() => run.abort(reason, lease.reason));
               abortAt = runtime.mono() + this.parts.graceMs;
-              run.stopWatch?.();
-              run.stopWatch = runtime.every(QUORUM_CHECK_MS, abortIfLost);
+              run.watchRight(() => runtime.every(QUORUM_CHECK_MS, abortIfLost));
             }
-            if (runtime.mono() >= abortAt || !this.mayOutlastLease(run)) run.pendingAbort();
+            if (runtime.mono() >= abortAt || !this.mayOutlastLease(run)) run.abortIfPending();
           };
-          run.stopWatch = watchLease(lease, abortIfLost);
+          run.watchRight(() => watchLease(lease, abortIfLost));
           return perform(token, abortIfLost);
         }, 'run');
     if (led?.isDone) return led.result;
@@ -113,10 +112,10 @@ export class MethodCaller {
     const abortIfLost = (): void => {
       const quorum = judgeQuorum();
       // The abort stays pending when the links are back, because the method may clean up before it throws their error.
-      if (quorum === 'doubted') run.pendingAbort = abort;
+      if (quorum === 'doubted') run.deferAbort(abort);
       if (quorum === 'lost') abort();
     };
-    run.stopWatch = runtime.every(QUORUM_CHECK_MS, abortIfLost);
+    run.watchRight(() => runtime.every(QUORUM_CHECK_MS, abortIfLost));
     if (this.method.runsOnAny) return perform(0, abortIfLost);
     this.standInRuns++;
     return perform(0, abortIfLost).finally(() => this.standInRuns--);
@@ -148,7 +147,7 @@ export class MethodCaller {
     watchSignalUse(() => {
       work.run.hasLeaderSignal = true;
       // The method may return on that signal before the next check ends its grace (C20).
-      work.run.pendingAbort?.();
+      work.run.abortIfPending();
     });
     watchGates(this.method.declaration, tick, (gate, wait) =>
       work.run.passGate(gate, wait, work.signal, () => this.judgeLate(work.run, key, run)),

@@ -39,7 +39,7 @@ export class JobBackup implements RecordBackup {
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(StoreBackup) backup: StoreBackup,
   ) {
-    backup.jobs = this;
+    backup.registerJobs(this);
   }
 
   get isUnlimited(): boolean {

@@ -75,10 +75,8 @@ const PAUSES_MAX = 10_000;
 
 @Injectable()
 export class StoreBackup {
-  /** Set while Nest creates the providers. */
-  jobs!: RecordBackup;
-  /** Called when the export of a whole cluster has been imported. */
-  afterImport: (() => Promise<void>) | undefined;
+  private jobs!: RecordBackup;
+  private afterImport: (() => Promise<void>) | undefined;
 
   constructor(
     @Inject(EntryBackup) private readonly entries: EntryBackup,
@@ -93,6 +91,16 @@ export class StoreBackup {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {}
+
+  /** The jobs register while Nest creates the providers. */
+  registerJobs(jobs: RecordBackup): void {
+    this.jobs = jobs;
+  }
+
+  /** An import of the export of a whole cluster awaits `afterImport`. */
+  registerLastStep(afterImport: () => Promise<void>): void {
+    this.afterImport = afterImport;
+  }
 
   markTransient(prefix: string): void {
     if (readPrefix(prefix) === '') throw invalidOption('prefix', prefix, 'a text that is not empty');

@@ -4,6 +4,7 @@
  */
 import type { Runtime } from '../../../../ports/runtime.js';
 import type { ScheduleWindow } from './window/schedule-window.js';
+import type { IndexedSchedule } from '../../../../ports/schedule-index.js';
 
 /** A commit is expected for so long after its call, in milliseconds. */
 export const COMMIT_MS = 170;
@@ -28,13 +29,13 @@ export class Arrivals {
       readonly hasLeft: () => boolean;
     },
     private readonly wakeAll: (handler: string) => void,
-  ) {
-    parts.window.noteRows = (handler, rows, areReserved) => {
-      const search = this.searches.get(handler);
-      if (search === undefined || rows.length === 0) return;
-      search.revisions = search.revisions.filter((each) => !rows.some(({ revision }) => revision === each));
-      search.hasReserved ||= areReserved;
-    };
+  ) {}
+
+  noteRows(handler: string, rows: readonly IndexedSchedule[], areReserved: boolean): void {
+    const search = this.searches.get(handler);
+    if (search === undefined || rows.length === 0) return;
+    search.revisions = search.revisions.filter((each) => !rows.some(({ revision }) => revision === each));
+    search.hasReserved ||= areReserved;
   }
 
   isSearching(handler: string): boolean {
@@ -72,7 +73,7 @@ export class Arrivals {
     else this.wakeAll(handler);
     const isFound = search.revisions.length === 0;
     // An earlier schedule has come in place of the named one.
-    if (!isFound && isLone && search.hasReserved) window.passOn(handler);
+    if (!isFound && isLone && search.hasReserved) window.listener.passOn(handler);
     if (isFound || begun >= search.until) return void this.searches.delete(handler);
     const leftMs = Math.ceil(search.until - runtime.mono());
     const stepMs = Math.min(Math.max((begun - since) / 2, LOOK_MS.min), LOOK_MS.max, leftMs);

@@ -55,6 +55,8 @@ export interface IndexSettings {
   /** Throws unless this node may write now. */
   readonly checkWriter: () => void;
   readonly reportLoss: () => void;
+  /** Called for each write, in the order of the answers. */
+  readonly observe: (write: ScheduleWrite, outcome: WriteOutcome) => void;
   readonly refusals: Refusals;
 }
 
@@ -67,8 +69,6 @@ interface Waiting {
 }
 
 export class IndexRequests {
-  /** Called for each write, in the order of the answers. */
-  observe: (write: ScheduleWrite, outcome: WriteOutcome) => void = () => undefined;
   /** The revision of the store, as the last batch of writes has reported it. */
   storeRevision: number | undefined;
   /** The number of requests that have failed. Each may still have been executed. */
@@ -267,7 +267,7 @@ export class IndexRequests {
 
   private settle({ write, resolve }: Waiting, outcome: WriteOutcome): void {
     resolve(outcome);
-    this.observe(write, outcome);
+    this.settings.observe(write, outcome);
   }
 
   /** Leaves out the rows that have left the state of their query meanwhile. */

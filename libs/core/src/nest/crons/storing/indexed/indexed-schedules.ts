@@ -60,15 +60,20 @@ interface Opened {
   readonly transactions: TransactionCalls;
 }
 
+/** What the index must know of the nodes that run its schedules. */
+interface PlacementFacts {
+  /** The sorted names of the nodes that run this method now. */
+  listRunners(method: string): readonly string[];
+  /** Whether a node has `concurrencyKey` on this method. */
+  hasKeys(method: string): boolean;
+  /** Whether a node has a handler of schedules. */
+  hasHandlers(): boolean;
+}
+
 @Injectable()
 export class IndexedSchedules {
   readonly counts: IndexCounts;
-  /** The sorted names of the nodes that run this method now. The placement sets it. */
-  listRunners: (method: string) => readonly string[] = () => [];
-  /** Whether a node has `concurrencyKey` on this method. The placement sets it. */
-  hasKeys: (method: string) => boolean = () => false;
-  /** Whether a node has a handler of schedules. The placement sets it. */
-  hasHandlers: () => boolean = () => true;
+  private placement: PlacementFacts | undefined;
   private readonly rollout: IndexRollout;
   private opened: Opened | undefined;
   /** Set while this node is in the cluster. */
@@ -92,7 +97,7 @@ export class IndexedSchedules {
       entries,
       () => this.findCounter(),
       (handler) => this.parksRows(handler),
-      () => this.hasHandlers(),
+      () => this.placement?.hasHandlers() ?? true,
     );
     const trySwitch = (): void =>
       void (this.opened && this.life?.timer && !this.isActive && this.advanceSwitch(this.opened));
@@ -112,6 +117,11 @@ export class IndexedSchedules {
         this.opened?.requests.close();
       },
     });
+  }
+
+  /** The placement needs the records, which need this index, so it registers when Nest creates it. */
+  registerPlacement(placement: PlacementFacts): void {
+    this.placement = placement;
   }
 
   /** The schedules are in the index, or on their way there. */
@@ -144,7 +154,7 @@ export class IndexedSchedules {
     const now = (): number => this.clock.now();
     const { schedules } = this.options;
     this.isWanted = schedules === undefined && index.isDefault ? undefined : schedules === 'indexed';
-    const requests = new IndexRequests(
+    const requests: IndexRequests = new IndexRequests(
       index,
       {
         engine: this.backend,
@@ -152,14 +162,19 @@ export class IndexedSchedules {
         runtime: this.runtime,
         checkWriter: () => engine.checkWriter(),
         reportLoss: () => this.reportLoss(),
+        observe: (write, outcome) => window.takeOutcome(write, outcome),
         refusals: engine.watchRefusals('write schedules'),
       },
       new LargeHandlers(engine),
     );
-    const window = new ScheduleWindow(requests, this.cluster, now, changed);
+    const window: ScheduleWindow = new ScheduleWindow(requests, this.cluster, now, changed, {
+      passOn: (handler) => wakeUps.passOn(handler),
+      noteRows: (handler, rows, areReserved) => wakeUps.arrivals.noteRows(handler, rows, areReserved),
+    });
     const { rollout, cluster, options, bus, runtime } = this;
     const hasLeft = (): boolean => this.life === undefined;
-    const listRunners = (handler: string): readonly string[] => this.listRunners(handlerKeyOf(handler));
+    const listRunners = (handler: string): readonly string[] =>
+      this.placement?.listRunners(handlerKeyOf(handler)) ?? [];
     const wakeUps = new WakeUps({ window, bus, cluster, runtime, hasLeft, listRunners });
     const indexed = new IndexedRecords(requests, (write) => this.announce(window, wakeUps, write));
     const switched = (): void => {
@@ -334,7 +349,11 @@ export class IndexedSchedules {
 
   private parksRows(handler: string): boolean {
     const index = this.opened?.requests.index;
-    return index !== undefined && canPark(index, this.clock.now()) && this.hasKeys(handlerKeyOf(handler));
+    return (
+      index !== undefined &&
+      canPark(index, this.clock.now()) &&
+      this.placement?.hasKeys(handlerKeyOf(handler)) === true
+    );
   }
 
   private get backend(): string {

@@ -54,7 +54,7 @@ interface Causes {
 
 export class WakeUps {
   private readonly wanted = new Map<string, Causes>();
-  private readonly arrivals: Arrivals;
+  readonly arrivals: Arrivals;
   private sentAt = -Infinity;
   /** The runner that has last got work, for the handlers that have had runners. */
   private readonly last = new Map<string, string>();
@@ -62,10 +62,12 @@ export class WakeUps {
 
   constructor(private readonly parts: WakeUpParts) {
     this.arrivals = new Arrivals(parts, (handler) => this.wakeAll(handler));
-    parts.window.passOn = (handler) => {
-      this.noteOwnWork(handler);
-      this.wakeNext(handler);
-    };
+  }
+
+  /** A read has left schedules of this handler for another runner. */
+  passOn(handler: string): void {
+    this.noteOwnWork(handler);
+    this.wakeNext(handler);
   }
 
   listen(): void {

@@ -48,12 +48,14 @@ interface Handler {
   timerExpects: Expectation;
 }
 
+interface ReadListener {
+  /** A read has left schedules of this handler for another runner. */
+  passOn(handler: string): void;
+  /** A read has brought these waiting schedules. */
+  noteRows(handler: string, rows: readonly IndexedSchedule[], areReserved: boolean): void;
+}
+
 export class ScheduleWindow {
-  /** Called when a read has left schedules of this handler for another runner. */
-  passOn: (handler: string) => void = () => undefined;
-  /** Called with the waiting schedules that a read has brought. */
-  noteRows: (handler: string, rows: readonly IndexedSchedule[], areReserved: boolean) => void = () =>
-    undefined;
   /** What the next read expects of each handler that has a cause to ask. */
   private expected = new Map<string, Expectation>();
   private readonly handlers = new Map<string, Handler>();
@@ -71,11 +73,11 @@ export class ScheduleWindow {
     private readonly cluster: Pick<Cluster, 'self' | 'nodes'>,
     now: () => number,
     changed: RecordListener,
+    readonly listener: ReadListener,
   ) {
     const { mono } = requests.settings.runtime;
     const freeBytes = { usual: BYTES_MAX, large: BYTES_MAX };
     this.holdings = { freeBytes, large: requests.large, backlogSince: undefined, mono, now, changed };
-    requests.observe = (write, outcome) => this.takeOutcome(write, outcome);
   }
 
   /** Set while schedules enter that have waited outside since this time. */
@@ -92,12 +94,13 @@ export class ScheduleWindow {
   follow(name: string, demand: () => Demand): void {
     const handler =
       this.handlers.get(name) ??
-      createHandler(new HeldRows(name, this.holdings), demand, () => this.passOn(name));
+      createHandler(new HeldRows(name, this.holdings), demand, () => this.listener.passOn(name));
     this.handlers.set(name, handler);
     const { keys } = demand();
     const readAgain = (isNewBay: boolean): void => {
       this.readQuietly(handler);
-      if (isNewBay) for (let others = demand().share.count - 1; others > 0; others--) this.passOn(name);
+      if (isNewBay)
+        for (let others = demand().share.count - 1; others > 0; others--) this.listener.passOn(name);
     };
     const { held, waiting: lane } = handler;
     if (keys)
@@ -300,7 +303,7 @@ export class ScheduleWindow {
       ...open.flatMap(({ narrow, query }, at) => {
         const count = counts[at] ?? Infinity;
         const passesOn = count === 1 && expected.get(query.handler) === 'forOthers';
-        if (passesOn) this.passOn(query.handler);
+        if (passesOn) this.listener.passOn(query.handler);
         return narrow?.(passesOn ? 0 : count) ?? [];
       }),
     ];
@@ -332,12 +335,12 @@ export class ScheduleWindow {
     });
     for (const [at, { take }] of questions.entries()) take(answers[at] ?? []);
     for (const [at, { handler, state, includesHeld }] of queries.entries())
-      if (state === 'waiting' && !includesHeld) this.noteRows(handler, answers[at] ?? [], reserves);
+      if (state === 'waiting' && !includesHeld) this.listener.noteRows(handler, answers[at] ?? [], reserves);
     this.restsUntil =
       mono() + REST_MS.read + answers.reduce((sum, { length }) => sum + length, 0) * REST_MS.row;
   }
 
-  private takeOutcome(write: ScheduleWrite, outcome: WriteOutcome): void {
+  takeOutcome(write: ScheduleWrite, outcome: WriteOutcome): void {
     const { id, row } = write;
     const handler = this.findHandler(id);
     // A write that keeps the revision has only parked the row.
