@@ -59,6 +59,7 @@ export { StoreValue } from './wire/codecs/store-value.js';
 export { applicationVersion } from './nest/options/application-name.js';
 export type { LeaderAttempt } from './nest/leadership/node-leadership.js';
 export { unwrapLeadership } from './nest/leadership/cluster-leadership.js';
+export { EventDispatcher } from './nest/events/event-dispatcher.js';
 export { MainLeadership } from './nest/leadership/main-leadership.js';
 export { StoreClock } from './nest/coordination/store-clock.js';
 export { ClusterClock } from './nest/coordination/cluster-clock.js';

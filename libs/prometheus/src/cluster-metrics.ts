@@ -3,14 +3,7 @@
  * counter are counted. The metrics are removed on shutdown.
  */
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
-import {
-  Cluster,
-  ClusterDiscovery,
-  ClusterError,
-  ClusterLeadership,
-  ClusterStore,
-  type ClusterEvents,
-} from '@nest-cluster/core';
+import { Cluster, ClusterDiscovery, ClusterError, ClusterLeadership, ClusterStore } from '@nest-cluster/core';
 import {
   JobStatus,
   OWN_EVENTS,
@@ -18,6 +11,7 @@ import {
   RUNTIME,
   type ResolvedOptions,
   type Runtime,
+  type EventDispatcher,
 } from '@nest-cluster/core/internal';
 import { busMetrics } from './bus-metrics.js';
 import { cronMetrics } from './cron-metrics.js';
@@ -48,7 +42,7 @@ export class ClusterMetrics implements OnApplicationShutdown {
     @Inject(EventTally) tally: EventTally,
     @Inject(Readings) readings: Readings,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
     @Inject(JobStatus) status: JobStatus,
     @Inject(RUNTIME) runtime: Runtime,
   ) {

@@ -1,6 +1,6 @@
 /** The failures of jobs that are new or go on. `cluster_cron_failing` also counts the schedules that failed long ago. */
-import type { Cluster, ClusterEvents } from '@nest-cluster/core';
-import { jobRecords, type JobStatus, type Runtime } from '@nest-cluster/core/internal';
+import type { Cluster } from '@nest-cluster/core';
+import { jobRecords, type JobStatus, type Runtime, type EventDispatcher } from '@nest-cluster/core/internal';
 import type { Meters } from './meters.js';
 import type { Readings } from './readings.js';
 
@@ -9,7 +9,7 @@ const RECENT_MS = 600_000;
 
 export interface FailureSources {
   readonly cluster: Cluster;
-  readonly events: ClusterEvents;
+  readonly events: EventDispatcher;
   readonly status: JobStatus;
   readonly readings: Readings;
   readonly runtime: Runtime;

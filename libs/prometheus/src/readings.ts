@@ -8,7 +8,6 @@ import {
   Cluster,
   ClusterBus,
   ClusterCrons,
-  ClusterEvents,
   ClusterLocks,
   ClusterRateLimiter,
   ClusterStore,
@@ -23,7 +22,7 @@ import {
   type RateLimitCounters,
   type StoreCounters,
 } from '@nest-cluster/core';
-import { OWN_EVENTS } from '@nest-cluster/core/internal';
+import { OWN_EVENTS, type EventDispatcher } from '@nest-cluster/core/internal';
 
 /** Resolution of the event loop's delay, in milliseconds. */
 const LOOP_RESOLUTION_MS = 20;
@@ -147,7 +146,7 @@ export class EventTally implements OnApplicationShutdown {
   storeDisconnections = 0;
   private readonly ends: readonly (() => void)[];
 
-  constructor(@Inject(OWN_EVENTS) events: ClusterEvents) {
+  constructor(@Inject(OWN_EVENTS) events: EventDispatcher) {
     const label = 'the cluster metrics';
     this.ends = [
       events.subscribe('leaderChanged', (event) => this.leaderChanged(event), label),

@@ -1,8 +1,8 @@
 /** The durations of the attempts of jobs and schedules. They come from events, because thousands can end between two scrapes. */
-import type { ClusterEvents } from '@nest-cluster/core';
 import type { Meters } from './meters.js';
+import type { EventDispatcher } from '@nest-cluster/core/internal';
 
-export function runMetrics(meters: Meters, events: ClusterEvents): void {
+export function runMetrics(meters: Meters, events: EventDispatcher): void {
   const durations = meters.liveHistogram({
     name: 'cluster_cron_duration_seconds',
     help: 'Duration of the attempts of jobs and schedules on this node.',

@@ -66,7 +66,9 @@ async function startHanging(node: TestNode): Promise<() => Promise<void>> {
 }
 
 const leaderOf = (election?: string): string | undefined =>
-  [...leaderships].find(([, own]) => (election ? own.entered.get(election) : own)?.isLeader())?.[0];
+  [...leaderships].find(([, own]) =>
+    (election ? unwrapLeadership(own).entered.get(election) : own)?.isLeader(),
+  )?.[0];
 
 const blocked = (node: TestNode): string[] =>
   node.cluster.warnings.filter(({ code }) => code === 'CLUSTER_JOB_BLOCKED').map(({ message }) => message);

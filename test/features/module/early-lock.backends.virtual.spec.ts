@@ -19,6 +19,7 @@ import {
   type LockOptions,
 } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
+import { EventDispatcher } from '@nest-cluster/core/internal';
 
 let cluster: ClusterTestingModule;
 let log: string[];
@@ -159,7 +160,7 @@ it(
 );
 
 it('N17: a mutant that keeps no events for the listeners dies', async () => {
-  const mutant = jest.spyOn(ClusterEvents.prototype, 'beginHold').mockReturnValue();
+  const mutant = jest.spyOn(EventDispatcher.prototype, 'beginHold').mockReturnValue();
   await expect(checkHeldListeners().finally(() => mutant.mockRestore())).rejects.toHaveProperty(
     'matcherResult',
   );

@@ -121,7 +121,7 @@ function emitEvents(): void {
   for (const name of Object.keys(OF_EVENTS)) {
     const type = name.replace(/^On(?:Cluster)?(.)/, (_, first: string) => first.toLowerCase());
     const event = { type, node: leader.get(core.Cluster).self, signal: new AbortController().signal };
-    leader.get(core.ClusterEvents).emit(event as never);
+    leader.get(core.ClusterEvents)['dispatcher'].emit(event as never);
   }
 }
 

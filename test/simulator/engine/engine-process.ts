@@ -82,7 +82,7 @@ export class EngineProcess {
       },
     );
     this.seen.set(this.id, new Map());
-    this.node.listeners = [{ event: (event) => this.checkEvent(event) }];
+    this.node.subscribe([{ event: (event) => this.checkEvent(event) }]);
     this.node.start();
     this.election = new EngineElection(this, stage, all);
   }

@@ -1,6 +1,7 @@
 /** What a node consists of. A new feature is a folder, and one line here. */
 import { Cluster } from './cluster.js';
 import { ClusterEvents } from './events/cluster-events.js';
+import { EventDispatcher } from './events/event-dispatcher.js';
 import type { ClusterOptions } from './options/cluster-options.js';
 import { NodeReporter } from './node-reporter.js';
 import { HandlerExplorer } from './events/handler.explorer.js';
@@ -36,7 +37,7 @@ export type { DISCOVERY } from './mesh/discovery/feature.js';
 export const FEATURES: readonly Feature[] = [
   {
     providers: [HandlerExplorer, { provide: HANDLER_INSTANCES, useExisting: HandlerExplorer }],
-    offers: [OWN_EVENTS, ClusterEvents],
+    offers: [OWN_EVENTS, ClusterEvents, EventDispatcher],
   },
   { providers: [LocalNode, ClusterWarnings, SharedLimits, NodeReporter], offers: [OWN_CLUSTER, Cluster] },
   HTTP,

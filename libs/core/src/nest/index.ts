@@ -17,7 +17,8 @@ export type {
   StrategySource,
 } from './options/cluster-options.js';
 export { Cluster, type ClusterNode, type ClusterSize } from './cluster.js';
-export { ClusterEvents, type ClusterEventOf } from './events/cluster-events.js';
+export { ClusterEvents } from './events/cluster-events.js';
+export type { ClusterEventOf } from './events/event-dispatcher.js';
 export { ClusterDiscovery, type StrategyStatus } from './mesh/discovery/cluster-discovery.js';
 export { ClusterStore } from './store/cluster-store.js';
 export type {

@@ -3,7 +3,7 @@ import type { ClusterView } from '../ports/control-plane.js';
 import type { Cluster } from './cluster.js';
 import { member, nodeInfo } from './fakes.fixture.js';
 import { ClusterWarnings } from './warnings/warnings.js';
-import { ClusterEvents } from './events/cluster-events.js';
+import { EventDispatcher } from './events/event-dispatcher.js';
 import { NodeReporter } from './node-reporter.js';
 import type { LocalNode } from './node/local-node.js';
 import type { NodePart, RunningNode } from './node/node-part.js';
@@ -31,7 +31,7 @@ describe('the log line about a lost quorum', () => {
     const running = { plane: { view: () => full } } as RunningNode;
     const register = (_name: string, part: NodePart): void => part.bound?.(running);
     const node = { register, started: () => running, has: () => false } as unknown as LocalNode;
-    const reporter = new NodeReporter(new ClusterEvents(), cluster as Cluster, warnings, node);
+    const reporter = new NodeReporter(new EventDispatcher(), cluster as Cluster, warnings, node);
     if (hadMore) reporter.event({ type: 'quorumRaised', quorum: 4, nodes: 7, size: 3 });
     reporter.reviewState();
     cluster.state = 'red';

@@ -22,7 +22,7 @@ import {
   QuorumRaisedEvent,
   type ClusterEvent,
 } from './events/cluster-event.js';
-import type { ClusterEvents } from './events/cluster-events.js';
+import type { EventDispatcher } from './events/event-dispatcher.js';
 import { isCounted, incarnationsOf } from './past-incarnations.js';
 import type { Cluster } from './cluster.js';
 import { OWN_CLUSTER, OWN_EVENTS, RUNTIME } from './tokens.js';
@@ -68,7 +68,7 @@ export class NodeReporter {
   private exceededSize: number | undefined;
 
   constructor(
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(LocalNode) private readonly node: LocalNode,

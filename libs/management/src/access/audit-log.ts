@@ -1,6 +1,6 @@
 /** Logs each change and each export that is asked for over HTTP, and emits it as an event. Neither contains a value or a token. */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterEvents, ManagementActionEvent, type ManagementAction } from '@nest-cluster/core';
+import { ManagementActionEvent, type ManagementAction } from '@nest-cluster/core';
 import {
   isRecord,
   messageOf,
@@ -8,6 +8,7 @@ import {
   RUNTIME,
   TextLogger,
   type Runtime,
+  type EventDispatcher,
 } from '@nest-cluster/core/internal';
 import { incomingOf, type HttpRequest } from '../http/http.js';
 import { INTERNAL, problemOf } from '../http/problem.js';
@@ -30,7 +31,7 @@ export class AuditLog {
   private readonly logger = new TextLogger('ClusterManagement');
 
   constructor(
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(KeyMask) private readonly mask: KeyMask,
     @Inject(RUNTIME) private readonly runtime: Runtime,

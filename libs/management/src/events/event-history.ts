@@ -3,8 +3,15 @@
  * about entries, members of groups and single nodes that are only suspected are not kept, because there are too many.
  */
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { Cluster, ClusterEvents, type ClusterEvent, type ClusterEventType } from '@nest-cluster/core';
-import { isRecord, NODE_RUNTIME, OWN_EVENTS, RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { Cluster, type ClusterEvent, type ClusterEventType } from '@nest-cluster/core';
+import {
+  isRecord,
+  NODE_RUNTIME,
+  OWN_EVENTS,
+  RUNTIME,
+  type Runtime,
+  type EventDispatcher,
+} from '@nest-cluster/core/internal';
 import { KeyMask } from '../access/key-mask.js';
 import { NodeRpc } from '../peers/node-rpc.js';
 import { EventHub } from './event-hub.js';
@@ -46,7 +53,7 @@ export class EventHistory implements OnModuleInit, OnApplicationShutdown {
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(EventHub) hub: EventHub,
     @Inject(JobEvents) private readonly jobs: JobEvents,

@@ -4,8 +4,15 @@
  */
 import type { ServerResponse } from 'node:http';
 import { Inject, Injectable, type BeforeApplicationShutdown } from '@nestjs/common';
-import { Cluster, ClusterEvents } from '@nest-cluster/core';
-import { NODE_RUNTIME, OWN_EVENTS, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
+import { Cluster } from '@nest-cluster/core';
+import {
+  NODE_RUNTIME,
+  OWN_EVENTS,
+  RUNTIME,
+  type Cancel,
+  type Runtime,
+  type EventDispatcher,
+} from '@nest-cluster/core/internal';
 import { KeyMask } from '../access/key-mask.js';
 import { unavailable } from '../http/problem.js';
 import { RESOLVED_MANAGEMENT, type ResolvedManagement } from '../management-options.js';
@@ -27,7 +34,7 @@ export class EventHub implements BeforeApplicationShutdown {
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(RESOLVED_MANAGEMENT) private readonly management: ResolvedManagement,
     @Inject(KeyMask) private readonly mask: KeyMask,
     @Inject(Joining) private readonly joining: Joining,

@@ -3,8 +3,15 @@
  * their own room in the history, because thousands of schedules can fail at once.
  */
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { Cluster, type ClusterEvent, type ClusterEvents, type ClusterEventType } from '@nest-cluster/core';
-import { isRecord, OWN_EVENTS, RUNTIME, type Cancel, type Runtime } from '@nest-cluster/core/internal';
+import { Cluster, type ClusterEvent, type ClusterEventType } from '@nest-cluster/core';
+import {
+  isRecord,
+  OWN_EVENTS,
+  RUNTIME,
+  type Cancel,
+  type Runtime,
+  type EventDispatcher,
+} from '@nest-cluster/core/internal';
 import { KeyMask } from '../access/key-mask.js';
 import { NodeRpc } from '../peers/node-rpc.js';
 import { EventHub } from './event-hub.js';
@@ -28,7 +35,7 @@ export class JobEvents implements OnModuleInit, OnApplicationShutdown {
 
   constructor(
     @Inject(Cluster) private readonly cluster: Cluster,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(EventHub) hub: EventHub,
     @Inject(KeyMask) private readonly mask: KeyMask,

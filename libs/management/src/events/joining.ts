@@ -1,7 +1,7 @@
 /** A node is joining until it has a quorum and the store, and has asked an older node for the history. Its lists may lack much until then. */
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { Cluster, ClusterStore, type ClusterEvents, type ClusterNode } from '@nest-cluster/core';
-import { isRecord, OWN_CLUSTER, OWN_EVENTS } from '@nest-cluster/core/internal';
+import { Cluster, ClusterStore, type ClusterNode } from '@nest-cluster/core';
+import { isRecord, OWN_CLUSTER, OWN_EVENTS, type EventDispatcher } from '@nest-cluster/core/internal';
 import { Subject } from 'rxjs';
 import { NodeRpc } from '../peers/node-rpc.js';
 import type { EventData } from './event-record.js';
@@ -26,7 +26,7 @@ export class Joining implements OnModuleInit, OnApplicationShutdown {
   constructor(
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(ClusterStore) private readonly store: ClusterStore,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
   ) {}
 

@@ -3,8 +3,8 @@
  * and is kept as long as the partition is listed.
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ClusterEvents, ClusterStore, type PartitionView } from '@nest-cluster/core';
-import { OWN_EVENTS } from '@nest-cluster/core/internal';
+import { ClusterStore, type PartitionView } from '@nest-cluster/core';
+import { OWN_EVENTS, type EventDispatcher } from '@nest-cluster/core/internal';
 import type { PartitionReport, PartitionResponse } from '../openapi/response-types.js';
 
 @Injectable()
@@ -13,7 +13,7 @@ export class PartitionReports {
 
   constructor(
     @Inject(ClusterStore) private readonly store: ClusterStore,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
   ) {
     events.subscribe(
       'partitionHealed',

@@ -2,12 +2,13 @@
  * Leadership that a unit test controls, for classes with leader-only methods. Needs neither a cluster nor
  * Nest.
  */
-import { ClusterError, ClusterEvents, ClusterLeadership, type ElectionStatus } from '@nest-cluster/core';
+import { ClusterError, ClusterLeadership, type ElectionStatus } from '@nest-cluster/core';
 import {
   bindLeadership,
   MainLeadership,
   unwrapLeadership,
   type LeaderAttempt,
+  EventDispatcher,
 } from '@nest-cluster/core/internal';
 
 /** Initial state of the fake. */
@@ -28,7 +29,7 @@ class FakeTerms extends MainLeadership {
     private readonly getFake: () => ClusterLeadership,
     private readonly leads: () => boolean,
   ) {
-    super(new ClusterEvents());
+    super(new EventDispatcher());
   }
 
   override get leader(): Leader {

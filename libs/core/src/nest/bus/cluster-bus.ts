@@ -17,7 +17,7 @@ import {
   isHousekeeping,
 } from '../../planes/index.js';
 import { asError } from '../../ports/unknown-value.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -99,7 +99,7 @@ export class ClusterBus<Topics extends object = object> {
 
   constructor(
     /** @internal */
-    @Inject(OWN_EVENTS) readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) readonly events: EventDispatcher,
     @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(SharedLimits) limits: SharedLimits,

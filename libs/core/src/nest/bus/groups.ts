@@ -3,7 +3,7 @@
  * the node.
  */
 import type { EphemeralEntries, EphemeralSpace, SeenEntry } from '../../planes/index.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { checkGroup } from './arguments.js';
 import { GroupJoinedEvent, GroupLeftEvent } from './group-event.js';
@@ -25,7 +25,7 @@ export class Groups {
 
   constructor(
     entries: EphemeralEntries,
-    private readonly events: ClusterEvents,
+    private readonly events: EventDispatcher,
     private readonly runtime: Runtime,
   ) {
     this.space = entries.space('group', {

@@ -16,7 +16,7 @@ import { TextLogger } from '../text-logger.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 import { endOf, isAbortOf } from '../application-call.js';
 import { runFrom, type CallOrigin } from '../call-origin.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 
 const logger = new TextLogger('ClusterBus');
 
@@ -25,7 +25,7 @@ export function topicHandler(
   leadership: NodeLeadership | ((body: unknown) => NodeLeadership),
   label: string,
   handle: (message: ClusterMessage) => unknown,
-  events?: ClusterEvents,
+  events?: EventDispatcher,
 ): TopicHandler {
   const name = `${label} of ${topic}`;
   return {

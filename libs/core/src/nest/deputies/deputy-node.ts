@@ -5,7 +5,7 @@ import type { LeadershipSelf, LeaderView } from '../../ports/leadership-provider
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import { isInsideWork, listCurrentOwners } from '../leadership/current-work.js';
 import { DeputyLeadership, type DeputyEvent } from '../leadership/deputy-leadership.js';
@@ -55,7 +55,7 @@ export class DeputyNode implements Deputation {
     @Inject(Appointments) private readonly appointments: Appointments,
     @Inject(MethodAges) private readonly ages: MethodAges,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(WorkHold) private readonly hold: WorkHold,
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,

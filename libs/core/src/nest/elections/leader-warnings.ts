@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { LeaderView } from '../../ports/leadership-provider.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
@@ -27,7 +27,7 @@ export class LeaderWarnings {
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(LocalNode) private readonly node: LocalNode,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     events.subscribe(

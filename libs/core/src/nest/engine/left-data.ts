@@ -9,7 +9,7 @@ import { NOTICE_KEY } from '../crons/storing/indexed/switched-records.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { StoreBackup } from '../store/backup/store-backup.js';
 import { addMark, removeMark } from '../store/engine/marks.js';
 import { MirrorStore } from '../store/engine/mirror-store.js';
@@ -24,7 +24,7 @@ export class LeftData {
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(StoreBackup) private readonly backup: StoreBackup,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(LocalNode) node: LocalNode,
   ) {

@@ -1,4 +1,5 @@
-import { ClusterEvents, type ListenedType } from './cluster-events.js';
+import { ClusterEvents } from './cluster-events.js';
+import type { ListenedType } from './event-dispatcher.js';
 
 it.each([
   ['refused', 'must be a type of event'],

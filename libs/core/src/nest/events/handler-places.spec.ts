@@ -21,7 +21,8 @@ import { Test } from '@nestjs/testing';
 import type { ControlPlaneConfig } from '../../planes/index.js';
 import type { ClusterStrategy } from '../../ports/cluster-strategy.js';
 import { NodeUpEvent, type ClusterEvent } from './cluster-event.js';
-import { ClusterEvents } from './cluster-events.js';
+import type { EventDispatcher } from './event-dispatcher.js';
+import { OWN_EVENTS } from '../tokens.js';
 import type { ClusterOptions } from '../options/cluster-options.js';
 import { ClusterModule } from '../cluster.module.js';
 import type { ConflictResolver } from '../store/conflict-resolver.js';
@@ -148,7 +149,7 @@ describe('N4: a handler', () => {
 
   it('may have a symbol as name', async () => {
     const app = await started({}, Symbolic);
-    app.get(ClusterEvents).emit(up());
+    app.get<EventDispatcher>(OWN_EVENTS).emit(up());
     expect(app.get(Symbolic).received).toEqual([up()]);
   });
 
@@ -171,7 +172,7 @@ describe('N4: a handler', () => {
 
   it('is called in guards, interceptors and middleware', async () => {
     const app = await started();
-    app.get(ClusterEvents).emit(up());
+    app.get<EventDispatcher>(OWN_EVENTS).emit(up());
     expect(receivedBy.sort()).toEqual(['guard', 'interceptor', 'middleware']);
   });
 
@@ -179,7 +180,7 @@ describe('N4: a handler', () => {
     const app = await started();
     const loaded = await app.get(LazyModuleLoader).load(() => LateModule);
     await turn();
-    app.get(ClusterEvents).emit(up());
+    app.get<EventDispatcher>(OWN_EVENTS).emit(up());
     expect(loaded.get(Watcher).received).toEqual([up()]);
   });
 
@@ -198,7 +199,7 @@ describe('N4: a handler', () => {
     const options = kind === 'strategy' ? { strategy: Finder } : { store: { resolver: Chooser } };
     const app = await started(options);
     await turn();
-    app.get(ClusterEvents).emit(up());
+    app.get<EventDispatcher>(OWN_EVENTS).emit(up());
     expect(receivedBy.filter((receiver) => receiver === kind)).toEqual([kind]);
   });
 });

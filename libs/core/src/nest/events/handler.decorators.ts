@@ -4,7 +4,7 @@
  */
 import { Inject, Optional } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import type { ListenedType } from './cluster-events.js';
+import type { ListenedType } from './event-dispatcher.js';
 import { HANDLER_INSTANCES } from '../tokens.js';
 import { declareMethod, markOf } from '../methods.js';
 import { flagOption, listNames, noteUnknown } from '../options/call-options.js';

@@ -3,7 +3,7 @@ import { DiscoveryModule } from '@nestjs/core';
 import { Test } from '@nestjs/testing';
 import { StoreDeletedEvent, StoreWrittenEvent } from '../store/store-event.js';
 import { ClusterStateChangedEvent, NodeDownEvent, NodeUpEvent, type ClusterEvent } from './cluster-event.js';
-import { ClusterEvents } from './cluster-events.js';
+import { EventDispatcher } from './event-dispatcher.js';
 import { nodeInfo, turn } from '../fakes.fixture.js';
 import {
   OnClusterEvent,
@@ -30,14 +30,14 @@ async function explore(...providers: Provider[]) {
     providers: [
       HandlerExplorer,
       { provide: RUNTIME, useValue: NODE_RUNTIME },
-      ClusterEvents,
-      { provide: OWN_EVENTS, useExisting: ClusterEvents },
+      EventDispatcher,
+      { provide: OWN_EVENTS, useExisting: EventDispatcher },
       ...providers,
     ],
   })
   class App {}
   const module = await Test.createTestingModule({ imports: [App] }).compile();
-  const events = module.get(ClusterEvents);
+  const events = module.get(EventDispatcher);
   return { module, events, explore: () => module.get(HandlerExplorer).explore() };
 }
 
@@ -221,10 +221,10 @@ describe('handlers (N4)', () => {
 });
 
 describe('ClusterEvents', () => {
-  let events: ClusterEvents;
+  let events: EventDispatcher;
   beforeEach(() => {
     Logger.overrideLogger(false);
-    events = new ClusterEvents();
+    events = new EventDispatcher();
   });
 
   it('calls a listener once per event until it unsubscribes, even if it subscribed twice', () => {

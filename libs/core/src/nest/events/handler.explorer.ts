@@ -10,7 +10,7 @@ import { DiscoveryService, LazyModuleLoader, ModulesContainer } from '@nestjs/co
 import { ClusterError } from '@nest-cluster/protocol';
 import type { Abortable } from '../application-call.js';
 import type { ClusterEvent } from './cluster-event.js';
-import type { ClusterEvents } from './cluster-events.js';
+import type { EventDispatcher } from './event-dispatcher.js';
 import {
   subscriptionsOf,
   type EventSubscription,
@@ -108,7 +108,7 @@ export class HandlerExplorer implements HandlerInstances {
   constructor(
     @Inject(DiscoveryService) private readonly discovery: DiscoveryService,
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(LazyModuleLoader) private readonly lazyModules: LazyModuleLoader,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}

@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { Logger } from '@nestjs/common';
-import { ClusterEvents } from '../events/cluster-events.js';
+import { EventDispatcher } from '../events/event-dispatcher.js';
 import { ClusterLeadership } from './cluster-leadership.js';
 import { FakeLeadership } from '../fakes.fixture.js';
 import { MainLeadership } from './main-leadership.js';
@@ -37,14 +37,14 @@ describe('ClusterLeadership', () => {
   let leadership: ClusterLeadership;
   let own: MainLeadership;
   let provider: FakeLeadership;
-  let events: ClusterEvents;
+  let events: EventDispatcher;
   let reported: string[];
   const renew = () => (provider.until = clock.mono + LEASE_MS);
   const acquire = (token = 1) => provider.grant(token, clock.mono + LEASE_MS);
 
   beforeEach(async () => {
     jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
-    events = new ClusterEvents();
+    events = new EventDispatcher();
     reported = [];
     events.subscribe('*', (event) => reported.push(event.type));
     own = new MainLeadership(events);

@@ -1,6 +1,6 @@
 /** The term of one leader-only method that the leader of the cluster lacks, and has left to a deputy (L24). `nest/deputies` drives it. */
 import type { LossReason } from '@nest-cluster/protocol';
-import { attachCall, type ListenerCall } from '../events/cluster-events.js';
+import { attachCall, type ListenerCall } from '../events/event-dispatcher.js';
 import { LeadershipAcquiredEvent, LeadershipLostEvent } from './leadership-event.js';
 import { NodeLeadership } from './node-leadership.js';
 import type { ElectionParts } from './term-keeper.js';

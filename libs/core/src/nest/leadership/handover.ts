@@ -1,6 +1,6 @@
 /** The waits of a shutdown for the next leader: until it can lead (L4), and until it is known (L6). */
 import type { Logger } from '@nestjs/common';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { settlesWithin } from '../with-timeout.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { UnsettledTerms } from './leader-term.js';
@@ -50,7 +50,7 @@ export function warnOfWork(logger: Logger, timeoutMs: number): void {
 }
 
 /** Resolves at the next event that names a leader, or after a short timeout. */
-export async function leaderAnnounced(events: ClusterEvents, runtime: Runtime): Promise<void> {
+export async function leaderAnnounced(events: EventDispatcher, runtime: Runtime): Promise<void> {
   const led = new Promise<void>((resolve) => {
     const stop = events.subscribe(
       'leaderChanged',

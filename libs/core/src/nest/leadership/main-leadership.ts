@@ -11,7 +11,7 @@ import type {
   LeadershipListener,
 } from '../../ports/leadership-provider.js';
 import { LeaderChangedEvent, LeadershipAcquiredEvent, LeadershipLostEvent } from './leadership-event.js';
-import type { ClusterEvents, ListenerCall } from '../events/cluster-events.js';
+import type { EventDispatcher, ListenerCall } from '../events/event-dispatcher.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_EVENTS, RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
@@ -78,7 +78,7 @@ export class MainLeadership extends NodeLeadership {
   private handsOver = false;
 
   constructor(
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
     @Inject(RUNTIME) runtime: Runtime = NODE_RUNTIME,
     @Optional() @Inject(LocalNode) private readonly node?: LocalNode,
     @Optional() @Inject(SharedLimits) private readonly sharedLimits?: SharedLimits,

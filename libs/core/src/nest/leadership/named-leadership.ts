@@ -4,7 +4,7 @@
 import { ClusterError, type LossReason, type OpenRole } from '@nest-cluster/protocol';
 import type { LeadershipProvider, LeaderView } from '../../ports/leadership-provider.js';
 import { ElectionAcquiredEvent, ElectionChangedEvent, ElectionLostEvent } from './leadership-event.js';
-import type { ListenerCall } from '../events/cluster-events.js';
+import type { ListenerCall } from '../events/event-dispatcher.js';
 import { NodeLeadership } from './node-leadership.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 import { inBackground, pause } from '../../ports/runtime.js';

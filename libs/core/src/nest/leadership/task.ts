@@ -11,7 +11,7 @@ import { inCleanContext } from '../../ports/clean-context.js';
 import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
 import { callHandler } from '../application-call.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
-import { callListener } from '../events/cluster-events.js';
+import { callListener } from '../events/event-dispatcher.js';
 import { leaseSignal } from '../lease-signal.js';
 import type { ElectionAcquiredEvent, LeadershipAcquiredEvent } from './leadership-event.js';
 import { replaceSignal } from './term-reports.js';

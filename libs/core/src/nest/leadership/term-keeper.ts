@@ -18,7 +18,7 @@ import { describeEnd } from './term-ends.js';
 import { RenewalWatch } from './renewal-watch.js';
 import { LeaderTerm, UnsettledTerms } from './leader-term.js';
 import { CLEAN_UP_MS, TermReports } from './term-reports.js';
-import type { ClusterEvents, ListenerCall } from '../events/cluster-events.js';
+import type { EventDispatcher, ListenerCall } from '../events/event-dispatcher.js';
 import { TextLogger } from '../text-logger.js';
 import type { StartGate } from '../node/start-gate.js';
 import { holdsWithin } from '../with-timeout.js';
@@ -26,7 +26,7 @@ import { messageOf } from '../../ports/unknown-value.js';
 
 /** What the elections of one node share. */
 export interface ElectionParts {
-  readonly events: ClusterEvents;
+  readonly events: EventDispatcher;
   readonly runtime: Runtime;
   /** Calls wait here until the election is decided. */
   readonly gate: StartGate;
@@ -44,7 +44,7 @@ export abstract class TermKeeper {
   openSince = 0;
   provider: LeadershipProvider | undefined;
   protected readonly runtime: Runtime;
-  protected readonly events: ClusterEvents;
+  protected readonly events: EventDispatcher;
   protected readonly gate: StartGate;
   protected readonly logger = new TextLogger('ClusterLeadership');
   protected readonly candidacy = new Candidacy();

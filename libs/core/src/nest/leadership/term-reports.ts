@@ -10,7 +10,7 @@
 import type { LossReason } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import { endOf, isAbortOf } from '../application-call.js';
-import type { ListenerCall } from '../events/cluster-events.js';
+import type { ListenerCall } from '../events/event-dispatcher.js';
 import { settlesWithin } from '../with-timeout.js';
 import type { LeaderTerm, TermHandler } from './leader-term.js';
 

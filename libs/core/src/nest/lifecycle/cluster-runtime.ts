@@ -22,7 +22,7 @@ import { awaitQuorum } from './quorum-wait.js';
 import { ShortProcess } from './short-process.js';
 import { BACKEND, OWN_CLUSTER, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS } from '../tokens.js';
 import { LocalNode } from '../node/local-node.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { WaitLimits } from '../node/start-gate.js';
 import type { Backend, OpenBackend } from '../node/backend.js';
@@ -45,7 +45,7 @@ export class ClusterRuntime implements OnApplicationShutdown {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(NodeReporter) private readonly reporter: NodeReporter,
     @Inject(ShortProcess) private readonly shortProcess: ShortProcess,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(OWN_LEADERSHIP) private readonly leadership: NodeLeadership,
     @Inject(ModulesContainer) modules: ModulesContainer,
     @Inject(StoreAccess) store: StoreAccess,

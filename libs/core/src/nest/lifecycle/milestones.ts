@@ -1,7 +1,7 @@
 /** Tells the gate of the start which milestones this node has reached in its cluster (N15). */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Cluster } from '../cluster.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { LocalNode } from '../node/local-node.js';
 import { StoreAccess } from '../store/store-access.js';
 import { OWN_CLUSTER, OWN_EVENTS } from '../tokens.js';
@@ -12,7 +12,7 @@ export class Milestones {
     @Inject(LocalNode) node: LocalNode,
     @Inject(OWN_CLUSTER) cluster: Cluster,
     @Inject(StoreAccess) store: StoreAccess,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
   ) {
     const { gate } = node;
     // These are remembered, because a later outage must not make calls wait again.

@@ -25,7 +25,7 @@ import { requestOf, type LockOptions, type LockRequest } from './lock-options.js
 import { PermitLines } from './permit-line.js';
 import { Lock, NO_LOCK } from './lock.js';
 import { holdObservable } from '../application-call.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { WithDurations } from '../../ports/duration-options.js';
 import { CombinedRequests } from '../store/engine/combined-requests.js';
 
@@ -92,7 +92,7 @@ export class ClusterLocks {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(StoreAccess) store: StoreAccess,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
-    @Inject(OWN_EVENTS) private readonly events?: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events?: EventDispatcher,
   ) {
     this.handovers = new LockHandovers(decisions, store);
     this.lines = new PermitLines(decisions);

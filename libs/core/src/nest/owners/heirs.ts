@@ -6,7 +6,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Move } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
@@ -42,7 +42,7 @@ export class Heirs {
     @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OwnerOffers) private readonly offers: OwnerOffers,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     bus.handle(TOPIC, ({ body }) => {

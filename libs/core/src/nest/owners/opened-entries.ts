@@ -9,7 +9,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { OpenRole } from '@nest-cluster/protocol';
 import { inCleanContext } from '../../ports/clean-context.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { isElectionName, type MainLeadership } from '../leadership/main-leadership.js';
 import type { NamedLeadership } from '../leadership/named-leadership.js';
 import { LocalNode } from '../node/local-node.js';
@@ -38,7 +38,7 @@ export class OpenedEntries {
     @Inject(Heirs) private readonly heirs: Heirs,
     @Inject(Placement) private readonly placement: Placement,
     @Inject(LocalNode) private readonly node: LocalNode,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
   ) {
     store.keySpace.changes.subscribe(({ key }) => {
       if (!key.startsWith(OPENING_PREFIX)) return;

@@ -19,7 +19,7 @@ import {
   type RateRequest,
 } from './rate-options.js';
 import { RateQueue } from './rate-queue.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { OWN_EVENTS } from '../tokens.js';
 import type { Duration, WithDurations } from '../../ports/duration-options.js';
 import { MissedTurns } from './missed-turns.js';
@@ -71,7 +71,7 @@ export class ClusterRateLimiter {
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(LocalNode) node: LocalNode,
     /** @internal */
-    @Inject(OWN_EVENTS) readonly events?: ClusterEvents,
+    @Inject(OWN_EVENTS) readonly events?: EventDispatcher,
   ) {
     this.followShutdown(node);
   }

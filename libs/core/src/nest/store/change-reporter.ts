@@ -4,7 +4,7 @@ import { Subject } from 'rxjs';
 import { inSlices } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ApplicationChange } from '../../ports/store-provider.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { OWN_EVENTS, OWN_STORE, RUNTIME } from '../tokens.js';
 import type { ClusterStore } from './cluster-store.js';
 import { StoreAccess } from './store-access.js';
@@ -18,7 +18,7 @@ export class ChangeReporter {
   private readonly replay = new Map<string, ApplicationChange>();
 
   constructor(
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
     @Inject(StoreAccess) private readonly access: StoreAccess,
     @Inject(OWN_STORE) store: ClusterStore,

@@ -14,7 +14,7 @@ import type {
 } from '../../ports/store-provider.js';
 import type { DialFailure, RejectReason } from '../../ports/transport.js';
 import { PartitionDetectedEvent, PartitionHealedEvent } from '../events/cluster-event.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { NodeReporter } from '../node-reporter.js';
 import { OWN_EVENTS, OWN_STORE, RUNTIME, STORE_DISK } from '../tokens.js';
 import type { ClusterStore } from './cluster-store.js';
@@ -62,7 +62,7 @@ export class StoreReporter implements StoreProviderListener {
   private isLagging = false;
 
   constructor(
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
     @Inject(ChangeReporter) private readonly changes: ChangeReporter,
     @Inject(OWN_STORE) private readonly store: ClusterStore,

@@ -14,7 +14,7 @@ import { StoreMissedEvent, type StoreDeletedEvent, type StoreWrittenEvent } from
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { OWN_EVENTS, RUNTIME } from '../tokens.js';
 import { TextLogger } from '../text-logger.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 
 /** Events for listeners of `ClusterStore.subscribe`. */
 export type StoreEvent = StoreWrittenEvent | StoreDeletedEvent | StoreMissedEvent;
@@ -38,7 +38,7 @@ export class StoreSubscriptions {
   private count = 0;
 
   constructor(
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {}
 

@@ -5,7 +5,7 @@ import { endOf, isAbortOf } from '../application-call.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import type { Offerer } from '../elections/leader-offers.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { EventHandler } from '../events/handler.explorer.js';
 import { Backlog } from '../leadership/backlog.js';
 import { watchSignalUse } from '../leadership/current-work.js';
@@ -41,7 +41,7 @@ const AGE_MS = 30_000;
 const REPORT_MS = 60_000;
 
 export interface ListenerParts extends ExchangeParts {
-  readonly events: ClusterEvents;
+  readonly events: EventDispatcher;
   readonly positions: Positions;
   readonly clock: ClusterClock;
   readonly store: StoreAccess;

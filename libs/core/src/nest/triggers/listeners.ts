@@ -5,7 +5,7 @@ import type { ClusterBus } from '../bus/cluster-bus.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
-import type { ClusterEvents, ListenedType } from '../events/cluster-events.js';
+import type { EventDispatcher, ListenedType } from '../events/event-dispatcher.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import { ClusterLeadership, unwrapLeadership } from '../leadership/cluster-leadership.js';
 import {
@@ -52,7 +52,7 @@ export class Listeners {
   private hasCopy = false;
 
   constructor(
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(OWN_LEADERSHIP) private readonly leadership: Elected,
     @Inject(ChangeReporter) private readonly changes: ChangeReporter,
     @Inject(Tasks) private readonly tasks: Tasks,

@@ -10,7 +10,7 @@ import { endOf } from '../application-call.js';
 import { trackOrigins, type TimerKind } from '../call-origin.js';
 import { describeRecurrence } from '../crons/timing/recurrence.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { ClusterLeadership, unwrapLeadership } from '../leadership/cluster-leadership.js';
 import { hasLeaderOnly } from '../leadership/leader-only.decorator.js';
 import { electionNameOf, findLead, followLead, mayWork, otherwiseOf, type Elected } from '../leadership/leader-only.rules.js';
@@ -65,7 +65,7 @@ export class NestTimers {
     @Inject(AwaitedRuns) private readonly awaited: AwaitedRuns,
     @Inject(LeaderOffers) private readonly offers: LeaderOffers,
     @Inject(LocalNode) private readonly node: LocalNode,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     node.register('timers of Nest', { opened: () => this.timers.forEach((timer) => this.takeOver(timer)) });

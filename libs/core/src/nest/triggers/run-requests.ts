@@ -12,7 +12,7 @@ import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { ClusterMessage } from '../bus/cluster-message.js';
 import { decodeError } from '../bus/forwarded-errors.js';
 import { currentOrigin, dateOrigin, type CallOrigin } from '../call-origin.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { InstanceMap } from '../instance-map.js';
 import type { MainLeadership, TimerCalls } from '../leadership/main-leadership.js';
@@ -62,7 +62,7 @@ export class RunRequests implements TimerCalls {
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(StartRuns) private readonly starts: StartRuns,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LocalNode) private readonly node: LocalNode,

@@ -6,7 +6,7 @@ import { endOf } from '../application-call.js';
 import { DeputyNode } from '../deputies/deputy-node.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import type { ClusterEvent } from '../events/cluster-event.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { Receiver } from '../events/delivery.js';
 import { HandlerExplorer, type EventHandler } from '../events/handler.explorer.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
@@ -35,7 +35,7 @@ export class Tasks {
   private readonly starters = new Set<string>();
 
   constructor(
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(OWN_LEADERSHIP)

@@ -1,6 +1,6 @@
 /** A leader-only `@Timeout()` runs once its process leads, unless some node has run it since that process started (L15). */
 import { Inject, Injectable } from '@nestjs/common';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import { runTick } from '../leadership/current-work.js';
 import { mayWork } from '../leadership/leader-only.rules.js';
@@ -16,7 +16,7 @@ export class Timeouts {
   constructor(
     @Inject(StartRuns) private readonly runs: StartRuns,
     @Inject(LocalNode) private readonly node: LocalNode,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
     @Inject(OWN_LEADERSHIP) leadership: Pick<MainLeadership, 'deputyEvents'>,
   ) {
     const review = (): void => this.due.forEach((run) => run());

@@ -15,7 +15,7 @@ import type { RecordCache } from '../crons/storing/record-cache.js';
 import { readRecurrence } from '../crons/timing/recurrence.js';
 import type { LeaderOffers } from '../elections/leader-offers.js';
 import type { YieldingCandidate } from '../elections/yielding-candidate.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { LocalNode } from '../node/local-node.js';
 import { TextLogger } from '../text-logger.js';
@@ -59,7 +59,7 @@ export interface TimerParts {
   readonly hold: HoldRecord;
   readonly clock: ClusterClock;
   readonly node: LocalNode;
-  readonly events: ClusterEvents;
+  readonly events: EventDispatcher;
   readonly runtime: Runtime;
 }
 

@@ -9,7 +9,7 @@ import { keyOf } from '../crons/storing/keys-and-encoding.js';
 import { RecordCache } from '../crons/storing/record-cache.js';
 import { LeaderOffers } from '../elections/leader-offers.js';
 import { YieldingCandidate } from '../elections/yielding-candidate.js';
-import type { ClusterEvents } from '../events/cluster-events.js';
+import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import { mainOf } from '../leadership/deputy-leadership.js';
 import { LocalNode } from '../node/local-node.js';
@@ -35,7 +35,7 @@ export class TimerJobs {
     @Inject(HoldRecord) hold: HoldRecord,
     @Inject(ClusterClock) clock: ClusterClock,
     @Inject(LocalNode) node: LocalNode,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
     @Inject(LeaderOffers) offers: LeaderOffers,
     @Inject(OWN_LEADERSHIP) leadership: Pick<MainLeadership, 'deputyEvents'>,
     @Inject(RUNTIME) runtime: Runtime,

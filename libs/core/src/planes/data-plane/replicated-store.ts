@@ -49,7 +49,7 @@ export class ReplicatedStore implements StoreProvider {
   private isObserver = false;
   /** Recovery mode that all nodes agreed on. Kept for the next incarnation. */
   recovery: RecoveryMode;
-  private listener: StoreProviderListener | undefined;
+  private subscriber: StoreProviderListener | undefined;
 
   constructor(
     private readonly options: StoreOptions,
@@ -65,7 +65,11 @@ export class ReplicatedStore implements StoreProvider {
 
   /** `undefined` ends the subscription. */
   subscribe(listener: StoreProviderListener | undefined): void {
-    this.listener = listener;
+    this.subscriber = listener;
+  }
+
+  get listener(): StoreProviderListener | undefined {
+    return this.subscriber;
   }
 
   /** A node whose name is taken receives no updates, so its store is not ready (S7). */

@@ -7,7 +7,7 @@ import {
   type RunEnd,
 } from '@nest-cluster/protocol';
 import { describeError, stackOf } from '../../../ports/unknown-value.js';
-import type { ClusterEvents } from '../../events/cluster-events.js';
+import type { EventDispatcher } from '../../events/event-dispatcher.js';
 import { TextLogger } from '../../text-logger.js';
 import { idOf } from '../storing/keys-and-encoding.js';
 import { CronEndedEvent } from './cluster-run.js';
@@ -28,7 +28,7 @@ export function summarizeError(error: unknown, hasFailed: boolean): Pick<RunEnd,
 }
 
 /** `key`: that of the job or the schedule. */
-export function reportAttempt(events: ClusterEvents, key: string, run: EndedRun, at: number): void {
+export function reportAttempt(events: EventDispatcher, key: string, run: EndedRun, at: number): void {
   const { attempt, node, result, durationMs } = run;
   const time = durationMs === null ? '' : ` after ${durationMs} ms`;
   logger.debug(`attempt ${attempt} of ${idOf(key)} on ${node} ended${time}: ${result}`);

@@ -1,6 +1,6 @@
 /** Brings the events of schedules to the listeners of their handler, and all failed runs to the listeners of errors. */
 import { Inject, Injectable } from '@nestjs/common';
-import type { ClusterEvents } from '../../events/cluster-events.js';
+import type { EventDispatcher } from '../../events/event-dispatcher.js';
 import { HandlerExplorer } from '../../events/handler.explorer.js';
 import { OWN_EVENTS } from '../../tokens.js';
 import { CronJobs } from '../running/cron-jobs.js';
@@ -10,7 +10,7 @@ import { handlerKeyOf, keyOf } from '../storing/keys-and-encoding.js';
 export class JobListeners {
   constructor(
     @Inject(CronJobs) private readonly jobs: CronJobs,
-    @Inject(OWN_EVENTS) events: ClusterEvents,
+    @Inject(OWN_EVENTS) events: EventDispatcher,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
   ) {
     explorer.registerAliases((event) => ('job' in event ? this.findHandler(event.job) : undefined));

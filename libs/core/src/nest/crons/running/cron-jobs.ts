@@ -7,7 +7,7 @@ import { messageOf } from '../../../ports/unknown-value.js';
 import type { Cluster } from '../../cluster.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { LeaderOffers } from '../../elections/leader-offers.js';
-import type { ClusterEvents } from '../../events/cluster-events.js';
+import type { EventDispatcher } from '../../events/event-dispatcher.js';
 import { HandlerExplorer } from '../../events/handler.explorer.js';
 import type { MainLeadership } from '../../leadership/main-leadership.js';
 import { electionNameOf, followLead, isLeaderOnly } from '../../leadership/leader-only.rules.js';
@@ -52,7 +52,7 @@ export class CronJobs {
     @Inject(JobPlacement) private readonly placement: JobPlacement,
     @Inject(OWN_LEADERSHIP) leadership: MainLeadership,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(ClusterClock) private readonly clock: ClusterClock,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
     @Inject(LeaderOffers) offers: LeaderOffers,

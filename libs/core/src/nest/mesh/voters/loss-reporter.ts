@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Conflict, Loss } from '@nest-cluster/protocol';
 import { StoreValue, Registers } from '../../../planes/index.js';
 import type { Runtime } from '../../../ports/runtime.js';
-import type { ClusterEvents } from '../../events/cluster-events.js';
+import type { EventDispatcher } from '../../events/event-dispatcher.js';
 import { OWN_EVENTS, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { DecisionsLostEvent, type LostDecision } from '../../coordination/decisions-lost-event.js';
@@ -41,7 +41,7 @@ export class LossReporter {
   reports: readonly DecisionsLostEvent[] = [];
 
   constructor(
-    @Inject(OWN_EVENTS) private readonly events: ClusterEvents,
+    @Inject(OWN_EVENTS) private readonly events: EventDispatcher,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,
     @Inject(RUNTIME) private readonly runtime: Runtime,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
