@@ -113,7 +113,7 @@ export class Deletions {
   private listAsked(): readonly string[] {
     const { bus } = this;
     // A mock of the bus has no node.
-    if (!bus.node?.running?.data.isMember) return [];
+    if (!bus.internals?.node.running?.data.isMember) return [];
     const { self, nodes } = this.store.providers.get(Cluster);
     const names = this.hasEngine ? bus.handlersOf(TOPIC) : nodes.map(({ name }) => name);
     return names.filter((name) => name !== self.name);

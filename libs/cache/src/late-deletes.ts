@@ -57,7 +57,9 @@ export class LateDeletes {
     const { store } = this;
     // A mock of the store has no node.
     if (!this.isRegistered)
-      store.providers?.get(ClusterBus).node?.register('cache', { finish: () => this.finishDeletes() });
+      store.providers
+        ?.get(ClusterBus)
+        .internals?.node.register('cache', { finish: () => this.finishDeletes() });
     this.isRegistered = this.isRepeating = true;
     while (this.pending.size > 0) {
       await new Promise<void>((resolve) => runtimeOf(store).background(RETRY_MS, resolve));

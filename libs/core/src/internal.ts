@@ -122,7 +122,7 @@ export { classesOf } from './nest/methods.js';
 export { plainBody, withBuffers, type BodyForm } from './planes/bus/plain-body.js';
 export { RequestRefusal } from './planes/bus/topic-handlers.js';
 export { literalGlob, redisGlob, starGlob, topicMatcher } from './planes/bus/topic-pattern.js';
-export { RUNNING_BUSES } from './nest/bus/cluster-bus.js';
+export { RUNNING_BUSES } from './nest/bus/running-buses.js';
 export { MirrorStore } from './nest/store/engine/mirror-store.js';
 export { DiscoveryWait } from './nest/mesh/discovery-wait.js';
 export { OWN_BUS, OWN_CLUSTER, OWN_EVENTS, RESOLVED_OPTIONS, RUNTIME } from './nest/tokens.js';

@@ -123,7 +123,7 @@ export class ClusterPubSub extends PubSubEngine {
     } catch (error) {
       this.logger.reportFailure(`a subscriber of ${trigger} failed`, error);
       // A mock of the bus has no events.
-      this.bus.events?.emitFailure(error, 'listener', 'a subscriber of ClusterPubSub', trigger);
+      this.bus.internals?.events.emitFailure(error, 'listener', 'a subscriber of ClusterPubSub', trigger);
     }
   }
 }

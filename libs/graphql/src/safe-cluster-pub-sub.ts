@@ -16,7 +16,7 @@ export class SafeClusterPubSub extends ClusterPubSub {
   override publish(trigger: string, payload: unknown): Promise<void> {
     return super.publish(trigger, payload).catch((error: unknown) => {
       // A mock of the bus has no events.
-      this.reporter.events?.emitFailure(error, 'message', 'SafeClusterPubSub.publish()', trigger);
+      this.reporter.internals?.events.emitFailure(error, 'message', 'SafeClusterPubSub.publish()', trigger);
     });
   }
 }

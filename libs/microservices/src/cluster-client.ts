@@ -121,7 +121,9 @@ export class ClusterClient extends ClientProxy {
 
   private async emitToAll(pattern: string, packet: ReadPacket): Promise<void> {
     const bus = this.bus();
-    const known = new Set(bus.handlers.beginningWith(QUEUE_PREFIX).flatMap((topic) => queueIn(topic) ?? []));
+    const known = new Set(
+      bus.internals.handlers.beginningWith(QUEUE_PREFIX).flatMap((topic) => queueIn(topic) ?? []),
+    );
     const queues = [...known].filter((queue) => bus.handlersOf(topicOf(pattern, queue)).length > 0);
     bus.publish(topicOf(pattern), textOf(packet, { isEvent: true, queues }));
     await Promise.all(queues.map((queue) => this.emitToOne(ANY_NODE, topicOf(pattern, queue), packet)));
@@ -169,9 +171,9 @@ export class ClusterClient extends ClientProxy {
     let refusal: ClusterError | undefined;
     for (;;) {
       const able = bus.handlersOf(topic).filter((name) => !refused.has(name));
-      const started = able.filter((name) => !bus.isStarting?.(name));
+      const started = able.filter((name) => !bus.internals?.isStarting(name));
       // A hook of this node must not wait for the end of hooks (N10).
-      if (started.length === 0 && able.length > 0 && bus.node.isOpen) {
+      if (started.length === 0 && able.length > 0 && bus.internals.node.isOpen) {
         await new Promise<void>((resolve) => runtime.after(STARTING_MS, resolve));
         left = deadline - runtime.mono();
         if (left > 0) continue;

@@ -74,9 +74,9 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
       throw invalidOption('wildcards', options.wildcards, "'nats', 'redis' or 'none'");
     const wait = waitForOpen('events of microservices', () => [...this.accepted], runtimeOf(bus));
     // A mock of the bus has no node. After `leave()` the patterns stay for the next incarnation.
-    bus.node?.register('patterns', {
+    bus.internals?.node.register('patterns', {
       drain: wait,
-      handOver: () => bus.node.shutdown.hasBegun && this.close(),
+      handOver: () => bus.internals.node.shutdown.hasBegun && this.close(),
       settle: wait,
     });
   }
@@ -136,7 +136,9 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
     const glob = route.glob && literalGlob(topicOf('', queue)) + route.glob;
     const receive = (message: ClusterMessage): unknown => this.receive(route, message);
     this.endings.push(
-      this.bus.handleGlob(topicOf(route.pattern, queue), glob, receive, { concurrency: CONCURRENCY }),
+      this.bus.internals.handleGlob(topicOf(route.pattern, queue), glob, receive, {
+        concurrency: CONCURRENCY,
+      }),
     );
   }
 
@@ -155,7 +157,7 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
     const [pattern, queue] = [patternIn(message.topic), queueIn(message.topic)];
     const failed = (error: unknown): void => {
       this.log.reportFailure(`a handler of ${pattern} failed`, error);
-      this.bus.events.emitFailure(error, 'message', 'a handler', message.topic);
+      this.bus.internals.events.emitFailure(error, 'message', 'a handler', message.topic);
     };
     const runs = this.routes
       .filter((route) => route.matches(pattern) && (queue === undefined || route.queue === queue))

@@ -40,7 +40,7 @@ export const BACKENDS: Feature = {
       useFactory:
         ({ store }: ResolvedOptions, clock: StoreClock, bus: ClusterBus): CreateMirror =>
         (name, engine, countLinks) =>
-          new MirrorStore(name, engine, store, countLinks, clock, bus.writes),
+          new MirrorStore(name, engine, store, countLinks, clock, bus.internals.writes),
     },
     chooseProvider(BACKEND, MeshBackend, EngineBackend),
     chooseProvider(REGISTER_TABLE, Registers, EngineLockTable),

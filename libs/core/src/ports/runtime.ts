@@ -116,8 +116,11 @@ export function inBackground({
 }
 
 /** The runtime of a provider, a configuration or a context. Node's if it has none, like a mock. */
-export function runtimeOf(owner: { readonly runtime?: Runtime | undefined }): Runtime {
-  return owner.runtime ?? NODE_RUNTIME;
+export function runtimeOf(owner: {
+  readonly runtime?: Runtime | undefined;
+  readonly internals?: { readonly runtime: Runtime };
+}): Runtime {
+  return owner.runtime ?? owner.internals?.runtime ?? NODE_RUNTIME;
 }
 
 /** Resolves after `ms` milliseconds, or as soon as the signal aborts. Removes its timer and listener. */

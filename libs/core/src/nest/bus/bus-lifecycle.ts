@@ -14,7 +14,8 @@ import { ClusterLeadership, unwrapLeadership } from '../leadership/cluster-leade
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { LocalNode } from '../node/local-node.js';
 import { OWN_BUS, RESOLVED_OPTIONS } from '../tokens.js';
-import { RUNNING_BUSES, type ClusterBus } from './cluster-bus.js';
+import type { ClusterBus } from './cluster-bus.js';
+import { RUNNING_BUSES } from './running-buses.js';
 import { topicHandler } from './topic-handler.js';
 import { waitForOpen, STREAM_SHARE } from '../node/open-work.js';
 import { forward } from './forwarded-calls.js';
@@ -38,7 +39,13 @@ export class BusLifecycle {
   ) {
     const leadership: Elected = unwrapLeadership(offered);
     explorer.register('message', (subscription, label, handle) => {
-      const handler = topicHandler(subscription, leadership, label, bus.gate.guard(handle), bus.events);
+      const handler = topicHandler(
+        subscription,
+        leadership,
+        label,
+        bus.internals.gate.guard(handle),
+        bus.internals.events,
+      );
       return addUntilServersClose(bus, handler);
     });
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
@@ -53,7 +60,7 @@ export class BusLifecycle {
       if (data?.isMember) data.bus.formerLeaders?.review();
     };
     for (const type of ['leaderChanged', 'electionChanged'] as const)
-      bus.events.subscribe(type, reviewRequests, 'the requests to a leader');
+      bus.internals.events.subscribe(type, reviewRequests, 'the requests to a leader');
     let streamsUntil = Infinity;
     const unfinished = (): readonly object[] => {
       const { data } = node.started();
@@ -62,11 +69,11 @@ export class BusLifecycle {
             .unfinished()
             .filter(
               ({ topic, isStream }) =>
-                !isHousekeeping(topic) && (!isStream || bus.runtime.mono() < streamsUntil),
+                !isHousekeeping(topic) && (!isStream || bus.internals.runtime.mono() < streamsUntil),
             )
         : [];
     };
-    const wait = waitForOpen('messages and requests', unfinished, bus.runtime);
+    const wait = waitForOpen('messages and requests', unfinished, bus.internals.runtime);
     const endStarting = bus.handle(STARTING_TOPIC, () => undefined);
     let stay: (() => void) | undefined;
     let incarnations = 0;
@@ -82,26 +89,26 @@ export class BusLifecycle {
       bound: () => RUNNING_BUSES.set(bus, true),
       opened: () => {
         endStarting();
-        bus.gate.open();
+        bus.internals.gate.open();
       },
-      closing: () => bus.gate.abandon(),
+      closing: () => bus.internals.gate.abandon(),
       drain: (timeoutMs) => {
-        streamsUntil = bus.runtime.mono() + STREAM_SHARE * options.shutdownTimeoutMs;
+        streamsUntil = bus.internals.runtime.mono() + STREAM_SHARE * options.shutdownTimeoutMs;
         stay = bus.handle(LEAVING_TOPIC, () => undefined);
         return wait(timeoutMs);
       },
       settle: async (timeoutMs) => {
-        const deadline = bus.runtime.mono() + timeoutMs;
+        const deadline = bus.internals.runtime.mono() + timeoutMs;
         // Links keep their order: a peer that responds knows that this node leaves, and its earlier requests have arrived.
-        if (timeoutMs > 0 && !bus.handlers.topics.every(isHousekeeping))
+        if (timeoutMs > 0 && !bus.internals.handlers.topics.every(isHousekeeping))
           await bus.ask(LEAVING_TOPIC, undefined, { timeoutMs: Math.min(timeoutMs, PARTING_MS) });
-        await wait(Math.max(0, Math.floor(deadline - bus.runtime.mono())));
+        await wait(Math.max(0, Math.floor(deadline - bus.internals.runtime.mono())));
       },
       release: (timeoutMs) => node.shutdown.hasBegun && wait(Math.min(timeoutMs, PARTING_MS)),
       left: () => stay?.(),
       closed: () => {
         RUNNING_BUSES.set(bus, false);
-        bus.observed.close();
+        bus.internals.observed.close();
       },
     });
   }
@@ -114,5 +121,8 @@ function addUntilServersClose(bus: ClusterBus, handler: TopicHandler): HandlerEn
     if (takesRequests || received.request === undefined) return handler.handle(received);
     throw new RequestRefusal('CLUSTER_NO_HANDLER', 'its module was destroyed; it did not run');
   };
-  return { withServers: bus.handlers.add({ ...handler, handle }), withModule: () => (takesRequests = false) };
+  return {
+    withServers: bus.internals.handlers.add({ ...handler, handle }),
+    withModule: () => (takesRequests = false),
+  };
 }

@@ -1,28 +1,18 @@
 /**
  * Messages between the applications of a cluster (B1 to B7). Outgoing messages are sent at the end of the
- * turn. Incoming ones are passed to methods with `@OnClusterMessage()`.
+ * turn of the event loop. Incoming ones are passed to methods with `@OnClusterMessage()`.
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Observable } from 'rxjs';
 import { ClusterError, type NodeInfo } from '@nest-cluster/protocol';
 import {
-  setInstanceCheck,
-  AwaitedWrites,
-  EphemeralEntries,
   readStream,
-  TopicHandlers,
   type BusCounters,
   type MessageBus,
   type TakePart,
   isHousekeeping,
 } from '../../planes/index.js';
 import { asError } from '../../ports/unknown-value.js';
-import type { EventDispatcher } from '../events/event-dispatcher.js';
-import type { MainLeadership } from '../leadership/main-leadership.js';
-import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
-import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { refuseExcludedFields } from '../transformer/excluded-fields.js';
-import { LoopBudget } from '../loop-budget.js';
 import {
   checkHandler,
   checkNodeName,
@@ -32,28 +22,18 @@ import {
   type RequestLimits,
   type RequestOptions,
 } from './arguments.js';
-import { MessagesMissedEvent, type ClusterMessage } from './cluster-message.js';
-import { Groups, type GroupMember } from './groups.js';
-import { FailingCalls } from '../warnings/failing-calls.js';
-import { ClusterWarnings } from '../warnings/warnings.js';
-import { LeaderWait } from './leader-wait.js';
+import { type ClusterMessage } from './cluster-message.js';
+import { type GroupMember } from './groups.js';
 import { messageSubscription, type MessageHandlerOptions } from './message.decorators.js';
-import { ObservedTopics, type ObservedMessage } from './observed-topics.js';
-import { PeerWait } from './peer-wait.js';
+import { type ObservedMessage } from './observed-topics.js';
 import { requestByKey } from './request-key.js';
-import { requestLeader, type LeaderAsk } from './request-leader.js';
-import { RunningBuses } from './running-buses.js';
 import { KeyTarget, LEADER, type RequestTarget } from './targets.js';
 import { topicHandler } from './topic-handler.js';
 import { tracedCall } from './traced-message.js';
 import type { AnswerOf, BodyAndOptions, BodyOf, ReturnOf, TopicOf } from './topics.js';
 import { flagOption } from '../options/call-options.js';
-import { SharedLimits } from '../warnings/shared-limits.js';
-import { TextLogger } from '../text-logger.js';
-import { LocalNode } from '../node/local-node.js';
-import type { NodeLeadership } from '../leadership/node-leadership.js';
-import { MessageGate } from './message-gate.js';
 import type { WithDurations } from '../../ports/duration-options.js';
+import { BusInternals } from './bus-internals.js';
 
 /** Options of `publish`. */
 export interface PublishOptions {
@@ -76,59 +56,10 @@ export interface AskResult<Answer> {
  */
 @Injectable()
 export class ClusterBus<Topics extends object = object> {
-  /** @internal */
-  readonly turn: LoopBudget;
-  private readonly logger = new TextLogger('ClusterBus');
-  /** @internal */
-  readonly handlers: TopicHandlers;
-
-  /** @internal */
-  readonly writes = new AwaitedWrites();
-  /** @internal */
-  readonly gate = new MessageGate();
-
-  /** @internal */
-  readonly observed: ObservedTopics;
-
-  private readonly inGroups: Groups;
-  private readonly leaderWait: LeaderWait;
-  private readonly peerWait: PeerWait;
-  @Inject(ClusterWarnings) private readonly warnings!: ClusterWarnings;
-  private leaderRequests: FailingCalls | undefined;
-  private nodeRequests: FailingCalls | undefined;
-
   constructor(
     /** @internal */
-    @Inject(OWN_EVENTS) readonly events: EventDispatcher,
-    @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
-    @Inject(EphemeralEntries) entries: EphemeralEntries,
-    @Inject(SharedLimits) limits: SharedLimits,
-    /** @internal */
-    @Inject(LocalNode) readonly node: LocalNode,
-    /** @internal */
-    @Inject(RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
-  ) {
-    setInstanceCheck(refuseExcludedFields);
-    this.turn = new LoopBudget(runtime);
-    this.handlers = new TopicHandlers(entries, {
-      busy: () => limits.refused('messages'),
-      missed: (topic, from, missed) =>
-        events.emit(new MessagesMissedEvent(topic, from.name, missed, this.runtime.wall())),
-      stalled: (node) => this.logger.warn(`${node.name} does not read: messages to it are dropped`),
-      resumed: (node, dropped) => this.logger.log(`${node.name} reads again; it missed ${dropped} messages`),
-    });
-    this.writes.setCounter('ephemeral', entries.storeWrites);
-    this.inGroups = new Groups(entries, events, runtime);
-    this.observed = new ObservedTopics(this.handlers, (pattern, handle) =>
-      topicHandler(messageSubscription(pattern), leadership, 'an observer', handle, events),
-    );
-    this.peerWait = new PeerWait(node, runtime, () => limits.refused('messages'));
-    this.leaderWait = new LeaderWait(
-      () => this.mayFindLeader(),
-      runtime,
-      () => limits.refused('messages'),
-    );
-  }
+    @Inject(BusInternals) readonly internals: BusInternals,
+  ) {}
 
   /**
    * Sends a message to every running node, including this one, and returns at once. Each node gets it at most once, in order for
@@ -141,15 +72,9 @@ export class ClusterBus<Topics extends object = object> {
   ): void {
     checkTopic(topic);
     checkOptions('bus.publish()', options, ['self']);
-    const bus = this.bus();
-    if (!this.node.isOpen && !isHousekeeping(topic)) this.gate.open();
+    const bus = this.internals.bus();
+    if (!this.internals.node.isOpen && !isHousekeeping(topic)) this.internals.gate.open();
     tracedCall('publish', topic, () => bus.publish(topic, body, flagOption('self', options?.self, true)));
-  }
-
-  /** @internal Like `publish` to the other nodes. In a flood, the messages of a millisecond share a packet, which costs more than they do. */
-  publishGathered(topic: string, body: unknown): void {
-    const bus = this.bus();
-    tracedCall('publish', topic, () => bus.publish(topic, body, false, true));
   }
 
   /** Like `publish`, but only to the node with this name. Does nothing if it is not up. */
@@ -160,8 +85,8 @@ export class ClusterBus<Topics extends object = object> {
   ): void {
     checkNodeName(node);
     checkTopic(topic);
-    const bus = this.bus();
-    if (!this.node.isOpen && !isHousekeeping(topic)) this.gate.open();
+    const bus = this.internals.bus();
+    if (!this.internals.node.isOpen && !isHousekeeping(topic)) this.internals.gate.open();
     const to = bus.node(node);
     if (to !== undefined) tracedCall('send', topic, () => bus.post(to, topic, body));
     else bus.postEarly(node, topic, body);
@@ -192,9 +117,9 @@ export class ClusterBus<Topics extends object = object> {
       checkTopic(topic);
       const answer = this.route(target, topic, body, requestLimits(options));
       // The caller knows the type of the answer.
-      return this.turn.spend(answer as Promise<AnswerOf<Topics, Topic>>);
+      return this.internals.turn.spend(answer as Promise<AnswerOf<Topics, Topic>>);
     } catch (error) {
-      return this.turn.spend(Promise.reject(asError(error)));
+      return this.internals.turn.spend(Promise.reject(asError(error)));
     }
   }
 
@@ -211,7 +136,7 @@ export class ClusterBus<Topics extends object = object> {
     checkTopic(topic);
     const { timeoutMs, signal } = requestLimits(options);
     const request = (take: TakePart, signal: AbortSignal): Promise<unknown> =>
-      this.turn.run(async () => this.route(target, topic, body, { timeoutMs, signal }, take));
+      this.internals.turn.run(async () => this.route(target, topic, body, { timeoutMs, signal }, take));
     // The caller knows the type of the values.
     return readStream(request, signal) as AsyncIterableIterator<AnswerOf<Topics, Topic>>;
   }
@@ -226,13 +151,13 @@ export class ClusterBus<Topics extends object = object> {
     topic: Topic,
     ...[body, options]: BodyAndOptions<BodyOf<Topics, Topic>, WithDurations<RequestOptions>>
   ): Promise<AskResult<AnswerOf<Topics, Topic>>> {
-    return this.turn.run(async () => {
+    return this.internals.turn.run(async () => {
       checkTopic(topic);
       const limits = requestLimits(options);
-      const mustWait = this.peerWait.isDue(topic);
-      const sent = mustWait ? this.bus().copyBody(body) : body;
-      const { timeoutMs, signal } = mustWait ? await this.peerWait.wait(topic, limits) : limits;
-      const bus = this.bus();
+      const mustWait = this.internals.peerWait.isDue(topic);
+      const sent = mustWait ? this.internals.bus().copyBody(body) : body;
+      const { timeoutMs, signal } = mustWait ? await this.internals.peerWait.wait(topic, limits) : limits;
+      const bus = this.internals.bus();
       const answers: { node: string; answer: AnswerOf<Topics, Topic> }[] = [];
       const missing: { node: string; error: unknown }[] = [];
       const askOne = async (to: NodeInfo): Promise<void> => {
@@ -262,7 +187,9 @@ export class ClusterBus<Topics extends object = object> {
     checkHandler(topic, handler);
     // The handler knows the type of the body.
     const handle = handler as (message: ClusterMessage) => unknown;
-    return this.handlers.add(topicHandler(subscription, this.leadership, 'a handler', handle, this.events));
+    return this.internals.handlers.add(
+      topicHandler(subscription, this.internals.leadership, 'a handler', handle, this.internals.events),
+    );
   }
 
   /**
@@ -274,31 +201,13 @@ export class ClusterBus<Topics extends object = object> {
   observe(pattern: `${string}*${string}`): Observable<ObservedMessage>;
   observe(pattern: string): Observable<ObservedMessage> {
     checkTopic(pattern);
-    return this.observed.observe(pattern);
-  }
-
-  /** @internal Like `handle`, for an adapter with its own wildcards. Without a glob, it handles only the topic itself. */
-  handleGlob(
-    topic: string,
-    glob: string | undefined,
-    handler: (message: ClusterMessage) => unknown,
-    options: MessageHandlerOptions,
-  ): () => void {
-    const subscription = messageSubscription(topic, options);
-    // The errors of an adapter's requests have passed Nest's exception filters.
-    const { failedRequest: _filtered, ...rest } = topicHandler(
-      subscription,
-      this.leadership,
-      'a handler',
-      handler,
-      this.events,
-    );
-    return this.handlers.add({ ...rest, glob });
+    return this.internals.observed.observe(pattern);
   }
 
   /** Names of the live nodes that handle the topic, including this one. */
   handlersOf(topic: TopicOf<Topics>): readonly string[] {
-    return this.bus()
+    return this.internals
+      .bus()
       .whoHandles(topic)
       .map(({ name }) => name);
   }
@@ -310,44 +219,22 @@ export class ClusterBus<Topics extends object = object> {
    * application has started. Returns a function that removes the member.
    */
   join(group: string, metadata?: unknown): () => void {
-    return this.inGroups.join(group, metadata);
+    return this.internals.inGroups.join(group, metadata);
   }
 
   /** Members of a group on all live nodes, as this node sees them now, unordered. */
   members<Metadata = unknown>(group: string): readonly GroupMember<Metadata>[] {
-    return this.inGroups.membersOf<Metadata>(group);
+    return this.internals.inGroups.membersOf<Metadata>(group);
   }
 
   /** Names of all groups with members, unordered. */
   groups(): readonly string[] {
-    return this.inGroups.names();
-  }
-
-  /** @internal */
-  hasMember(group: string, member: string): boolean {
-    return this.inGroups.has(group, member);
+    return this.internals.inGroups.names();
   }
 
   /** Reads the counters, for metrics. */
   counters(): BusCounters {
-    return this.bus().counters();
-  }
-
-  /** @internal True while this live node is in its bootstrap hooks. */
-  isStarting(name: string): boolean {
-    const node = this.bus().node(name);
-    return node !== undefined && this.bus().isStarting(node);
-  }
-
-  /** @internal A request to the leader of this election. */
-  requestLeader(leadership: NodeLeadership, ask: LeaderAsk, body: unknown): Promise<unknown> {
-    const search = {
-      leadership,
-      wait: this.leaderWait,
-      isHopeless: () => this.leadership.isLeavingWithoutLeader,
-    };
-    this.leaderRequests ??= new FailingCalls('requests to the leader', this.warnings, this.runtime);
-    return this.leaderRequests.watch(requestLeader(() => this.busAgain(), search, ask, body, this.runtime));
+    return this.internals.bus().counters();
   }
 
   private route(
@@ -357,17 +244,17 @@ export class ClusterBus<Topics extends object = object> {
     limits: RequestLimits,
     take?: TakePart,
   ): Promise<unknown> {
-    if (target === LEADER || !this.peerWait.isDue(topic))
+    if (target === LEADER || !this.internals.peerWait.isDue(topic))
       return this.routeNow(target, topic, body, limits, take);
     if (!(target instanceof KeyTarget)) checkNodeName(target);
     const isKnown = (): boolean => {
-      const data = this.node.running?.data;
+      const data = this.internals.node.running?.data;
       return !data?.isMember || (typeof target === 'string' && data.bus.node(target) !== undefined);
     };
     // A later message of this topic would overtake even a wait that ends at once.
-    if (this.peerWait.isEmpty && isKnown()) return this.routeNow(target, topic, body, limits, take);
-    const sent = this.bus().copyBody(body);
-    return this.peerWait
+    if (this.internals.peerWait.isEmpty && isKnown()) return this.routeNow(target, topic, body, limits, take);
+    const sent = this.internals.bus().copyBody(body);
+    return this.internals.peerWait
       .wait(topic, limits, { isKnown, share: target instanceof KeyTarget ? KEY_WAIT_SHARE : 1 })
       .then((left) => this.routeNow(target, topic, sent, left, take));
   }
@@ -379,60 +266,32 @@ export class ClusterBus<Topics extends object = object> {
     { timeoutMs, signal }: RequestLimits,
     take?: TakePart,
   ): Promise<unknown> {
-    const bus = this.bus();
+    const bus = this.internals.bus();
     return tracedCall('request', topic, () => {
       if (target === LEADER)
-        return this.requestLeader(this.leadership, { topic, timeoutMs, signal, take }, body);
+        return this.internals.requestLeader(
+          this.internals.leadership,
+          { topic, timeoutMs, signal, take },
+          body,
+        );
       if (target instanceof KeyTarget)
-        return this.watchRequest(
+        return this.internals.watchRequest(
           topic,
           requestByKey(
-            () => this.busAgain(),
+            () => this.internals.busAgain(),
             { key: target.key, topic, timeoutMs, signal, take },
             body,
-            this.runtime,
+            this.internals.runtime,
           ),
         );
       checkNodeName(target);
-      return this.watchRequest(
+      return this.internals.watchRequest(
         topic,
         bus.request({ to: nodeNamed(bus, target), topic, timeoutMs, signal, take }, body, BY_NAME),
       );
     });
   }
-
-  /** The cluster's own requests, such as those for the clocks, fail whenever a node vanishes. */
-  private watchRequest(topic: string, answer: Promise<unknown>): Promise<unknown> {
-    if (isHousekeeping(topic)) return answer;
-    this.nodeRequests ??= new FailingCalls('requests by name or key', this.warnings, this.runtime);
-    return this.nodeRequests.watch(answer);
-  }
-
-  /** For a request that began while this node was in the cluster, and waits for a node that accepts it (N6). */
-  private busAgain(): MessageBus {
-    try {
-      return this.bus();
-    } catch (cause) {
-      const why = 'this node left the cluster before another node accepted the request; it did not run';
-      throw new ClusterError('CLUSTER_STOPPED', why, { cause });
-    }
-  }
-
-  /** True as well when this node leaves: its requests then fail. */
-  private mayFindLeader(): boolean {
-    const { leadership, node } = this;
-    return (
-      leadership.leader !== null || leadership.isLeavingWithoutLeader || node.running?.data.isMember !== true
-    );
-  }
-
-  private bus(): MessageBus {
-    return this.node.started().data.bus;
-  }
 }
-
-/** @internal */
-export const RUNNING_BUSES = new RunningBuses<ClusterBus>();
 
 /** A node that stays alone answers for all keys, as in a partition, so its handler gets the rest of the timeout. */
 const KEY_WAIT_SHARE = 0.5;

@@ -2,7 +2,6 @@
  * Objects for handlers of messages, and the event about lost ones. They are classes, so a decorated handler
  * can name its parameter type without a type-only import.
  */
-import type { NodeInfo } from '@nest-cluster/protocol';
 import type { Received } from '../../planes/index.js';
 import { eitherSignal } from '../../ports/abort.js';
 import type { LeaderWork } from '../leadership/leader-term.js';
@@ -33,11 +32,6 @@ export class ClusterMessage<Body = unknown> {
   /** Name of the sender, which may be this node. */
   get from(): string {
     return this.#received.from.name;
-  }
-
-  /** @internal */
-  get sender(): NodeInfo {
-    return this.#received.from;
   }
 
   /** @internal */

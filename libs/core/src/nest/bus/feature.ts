@@ -4,8 +4,9 @@ import { ClusterBus } from './cluster-bus.js';
 import { EphemeralEntries } from '../../planes/index.js';
 import { BusLifecycle } from './bus-lifecycle.js';
 import { SharedEvents } from './shared-events.js';
+import { BusInternals } from './bus-internals.js';
 
 export const BUS: Feature = {
-  providers: [EphemeralEntries, BusLifecycle, SharedEvents],
+  providers: [EphemeralEntries, BusInternals, BusLifecycle, SharedEvents],
   offers: [OWN_BUS, ClusterBus],
 };

@@ -75,7 +75,7 @@ export function forward(
     throw invalid(
       `${label} is called on every node, so the leader would run it once for each; remove forward`,
     );
-  if (bus.handlers.topics.includes(topic))
+  if (bus.internals.handlers.topics.includes(topic))
     throw invalid(`${label} forwards its calls, so its class needs a name of its own, and one instance`);
   const bound = findBoundDecorator(decorated);
   if (bound !== undefined)
@@ -150,7 +150,9 @@ export function forward(
         ? leadership
         : followLeadership(leadership, () => findElection(undefined) ?? leadership);
     try {
-      return (await tracedCall('request', topic, () => bus.requestLeader(lead, ask, args))) as Outcome;
+      return (await tracedCall('request', topic, () =>
+        bus.internals.requestLeader(lead, ask, args),
+      )) as Outcome;
     } catch (error) {
       if (codeOf(error) !== 'CLUSTER_NO_HANDLER') throw error;
       throw new ClusterError(
@@ -166,10 +168,12 @@ export function forward(
       return settle(await keepOnlyWork(() => tracedHandler(topic, parent, () => run(copy, leadership))));
     },
     sendToLeader: (args, leadership) =>
-      bus.turn.run(async () => settle(await request(encodeArguments(args, leadership), leadership))),
+      bus.internals.turn.run(async () =>
+        settle(await request(encodeArguments(args, leadership), leadership)),
+      ),
   });
   const subscription = { type: 'message', topic, concurrency: CONCURRENCY } as const;
-  return bus.handlers.add(
+  return bus.internals.handlers.add(
     topicHandler(subscription, electionFor, label, ({ body }) => run(body as Arguments)),
   );
 }

@@ -1,5 +1,6 @@
 /** Finds the bus for an object that Nest creates without injection, such as a client of `ClientsModule`. */
 import { ClusterError } from '@nest-cluster/protocol';
+import type { ClusterBus } from './cluster-bus.js';
 
 export class RunningBuses<Bus extends object> {
   private readonly running = new Set<Bus>();
@@ -33,3 +34,5 @@ export class RunningBuses<Bus extends object> {
     );
   }
 }
+
+export const RUNNING_BUSES = new RunningBuses<ClusterBus>();

@@ -65,8 +65,10 @@ export class SharedEvents {
       this.updatePatterns();
       this.reportStarts();
     };
-    bus.handlers.watchers.add({ changed, removed: () => undefined });
-    bus.node.register('shared events', { event: ({ type }) => type === 'nodeUp' && this.reportStarts() });
+    bus.internals.handlers.watchers.add({ changed, removed: () => undefined });
+    bus.internals.node.register('shared events', {
+      event: ({ type }) => type === 'nodeUp' && this.reportStarts(),
+    });
   }
 
   private findEmitter(instance: object): void {
@@ -85,14 +87,17 @@ export class SharedEvents {
       checkTopic(topic);
       const listeners = this.listeners.getOrInsertComputed(
         topic,
-        () => new EventListeners(topic, bus.handlers, (body, methods) => this.decodeArguments(body, methods)),
+        () =>
+          new EventListeners(topic, bus.internals.handlers, (body, methods) =>
+            this.decodeArguments(body, methods),
+          ),
       );
-      const call = bus.gate.guard(({ body }) => {
+      const call = bus.internals.gate.guard(({ body }) => {
         const args = listeners.readArguments(body);
         return args && runShared(() => callMethod(instance, name, args));
       });
       const subscription = { type: 'message', topic, concurrency: CONCURRENCY } as const;
-      const handler = topicHandler(subscription, this.leadership, label, call, bus.events);
+      const handler = topicHandler(subscription, this.leadership, label, call, bus.internals.events);
       return listeners.add({ method, options, handler });
     });
     this.updatePatterns();
@@ -114,7 +119,7 @@ export class SharedEvents {
   /** Its own patterns count too, because a node that has just started has not heard those of the others yet. */
   private updatePatterns(): void {
     if (this.taps.length === 0) return;
-    const { handlers } = this.bus;
+    const { handlers } = this.bus.internals;
     const topics = [
       ...handlers.beginningWith(EVENTS),
       ...handlers.topics.filter((each) => each.startsWith(EVENTS)),
@@ -130,10 +135,10 @@ export class SharedEvents {
    * also waits for the bootstrap hooks, whose load could overwrite a reload. The count is 0, because no loss is known.
    */
   private reportStarts(): void {
-    const data = this.bus.node.running?.data;
+    const data = this.bus.internals.node.running?.data;
     if (this.taps.length === 0 || !data?.isMember) return;
     const { bus } = data;
-    const { handlers } = this.bus;
+    const { handlers } = this.bus.internals;
     const topics = handlers.beginningWith(EVENTS);
     for (const node of bus.nodes()) {
       const handles = (topic: string): boolean => handlers.isNamedBy(node.incarnation, topic);
@@ -147,7 +152,7 @@ export class SharedEvents {
 
   /** Unlike `publish()`, this lets no messages in before the bootstrap hooks have ended, because an event has no reply (N10). */
   private sendEvent(pattern: string, args: unknown[]): void {
-    const { node, runtime, events } = this.bus;
+    const { node, runtime, events } = this.bus.internals;
     const topic = EVENTS + pattern;
     try {
       tracedCall('publish', topic, () =>

@@ -4,6 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority, isUp, type Instant, type NodeInfo } from '@nest-cluster/protocol';
+import type { Subscription } from 'rxjs';
 import type { TopicHandler } from '../../planes/index.js';
 import { untilAborted } from '../../ports/abort.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
@@ -11,7 +12,6 @@ import { inBackground, NODE_RUNTIME, onGrid, type Cancel, type Runtime } from '.
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import { ClusterClock } from './cluster-clock.js';
 import { PEERS_MAX, StoreClock } from './store-clock.js';
-import type { Subscription } from 'rxjs';
 import { OWN_BUS, RUNTIME } from '../tokens.js';
 import { ClusterWarnings } from '../warnings/warnings.js';
 
@@ -44,7 +44,7 @@ type ReadClock = (signal: AbortSignal) => Promise<number | undefined>;
 
 /** The parts of `ClusterBus` that the watch uses. */
 interface AskingBus {
-  readonly handlers: Pick<ClusterBus['handlers'], 'add'>;
+  readonly internals: { readonly handlers: Pick<ClusterBus['internals']['handlers'], 'add'> };
   request(target: string, topic: string, withStoreTime: true): Promise<unknown>;
 }
 
@@ -67,7 +67,7 @@ export class ClockWatch {
     @Inject(StoreClock) private readonly storeClock: StoreClock,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    bus.handlers.add({ ...CLOCK_QUERY, handle: () => [runtime.wall(), storeClock.runtime.wall()] });
+    bus.internals.handlers.add({ ...CLOCK_QUERY, handle: () => [runtime.wall(), storeClock.runtime.wall()] });
   }
 
   start(plane: Pick<ControlPlane, 'view'>, readEngine?: ReadClock): void {

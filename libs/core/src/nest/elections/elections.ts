@@ -156,7 +156,7 @@ export class Elections {
   }
 
   private isStarting(name: string): boolean {
-    return this.node.running?.data.isMember === true && this.bus.isStarting(name);
+    return this.node.running?.data.isMember === true && this.bus.internals.isStarting(name);
   }
 
   /**

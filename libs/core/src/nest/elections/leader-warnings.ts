@@ -57,7 +57,7 @@ export class LeaderWarnings {
   }
 
   private reviewStart({ name, incarnation }: LeaderView): void {
-    const isStarting = (): boolean => this.leads(incarnation) && this.bus.isStarting(name);
+    const isStarting = (): boolean => this.leads(incarnation) && this.bus.internals.isStarting(name);
     if (isStarting())
       this.warnings.raise(
         'CLUSTER_JOB_BLOCKED',

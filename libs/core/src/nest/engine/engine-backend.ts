@@ -80,7 +80,7 @@ export class EngineBackend implements Backend {
       options.store,
       () => NO_LINKS,
       this.storeClock,
-      this.bus.writes,
+      this.bus.internals.writes,
     );
     this.opened = { connection, plane, store };
     if (connection.records) {
@@ -143,7 +143,12 @@ export class EngineBackend implements Backend {
     // Instances on Cloud Run share their host name and process id, and the name of a crashed process stays taken for a session.
     const name = options.name ?? otherName(options.fallbackName, drawRandom(runtime));
     const { role, priority, sessionMs, leadership, membership } = options;
-    const bus = { ...options.bus, handlers: this.bus.handlers, writes: this.bus.writes, traceparent };
+    const bus = {
+      ...options.bus,
+      handlers: this.bus.internals.handlers,
+      writes: this.bus.internals.writes,
+      traceparent,
+    };
     return new EngineNode(
       {
         name: name as NodeName,

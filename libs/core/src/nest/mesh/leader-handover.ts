@@ -19,10 +19,10 @@ export class LeaderHandover {
   ) {
     const review = (): void => {
       const leader = leadership.leader?.incarnation as Incarnation | undefined;
-      if (leader !== undefined && bus.handlers.isNamedBy(leader, LEAVING_TOPIC))
+      if (leader !== undefined && bus.internals.handlers.isNamedBy(leader, LEAVING_TOPIC))
         node.running?.plane.expectHandover?.(leader);
     };
-    bus.handlers.watchers.add({ changed: review, removed: () => undefined });
+    bus.internals.handlers.watchers.add({ changed: review, removed: () => undefined });
     node.register('handover', {
       // Links keep their order, so a peer that responds knows that this node leaves.
       drain: (timeoutMs) =>

@@ -40,7 +40,13 @@ export class MissedLeader {
     const handle = (): boolean => this.followsLeader();
     node.register('missed leader', {
       bound: () =>
-        void bus.handlers.add({ topic: TOPIC, concurrency: 1, handle, failed: ignore, overflowed: ignore }),
+        void bus.internals.handlers.add({
+          topic: TOPIC,
+          concurrency: 1,
+          handle,
+          failed: ignore,
+          overflowed: ignore,
+        }),
       review,
       left: review,
       closed: review,

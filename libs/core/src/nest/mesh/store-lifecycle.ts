@@ -11,14 +11,7 @@ import type { ClusterBus } from '../bus/cluster-bus.js';
 import { StoreClock } from '../coordination/store-clock.js';
 import { dataPlaneConfig } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import {
-  CREATE_DATA_PLANE,
-  OWN_BUS,
-  RESOLVED_OPTIONS,
-  RUNTIME,
-  OWN_LEADERSHIP,
-  CREATE_MIRROR,
-} from '../tokens.js';
+import { CREATE_DATA_PLANE, OWN_BUS, RESOLVED_OPTIONS, RUNTIME, OWN_LEADERSHIP, CREATE_MIRROR } from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { ConflictResolver } from '../store/conflict-resolver.js';
 import { ConditionalEntries } from '../store/conditional-entries.js';
@@ -56,7 +49,7 @@ export class StoreLifecycle {
     @Inject(StoreClock) private readonly clock: StoreClock,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
   ) {
-    bus.writes.setCounter('conditional', conditional.counter);
+    bus.internals.writes.setCounter('conditional', conditional.counter);
     node.register('store', {
       connect: (self, running) => this.start(self, running),
       // Discovery ends, so it can no longer justify an empty store (S7).
@@ -89,8 +82,8 @@ export class StoreLifecycle {
   > {
     const { options, bus, node, leadership } = this;
     const config = dataPlaneConfig(options, facts, resolver, {
-      handlers: bus.handlers,
-      writes: bus.writes,
+      handlers: bus.internals.handlers,
+      writes: bus.internals.writes,
       registers: this.registers,
       machines: node.parts.flatMap(({ machine }) => machine ?? []),
       leads: (token) => leadership.holds(token),

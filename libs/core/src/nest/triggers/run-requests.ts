@@ -89,7 +89,7 @@ export class RunRequests implements TimerCalls {
     for (const timed of methods) {
       const { instance, method, label } = timed;
       let topic = `nest-cluster:run:${label}`;
-      while (bus.handlers.topics.includes(topic)) topic += '+';
+      while (bus.internals.handlers.topics.includes(topic)) topic += '+';
       const answers = new RunAnswers(timed, topic, () => this.findElection(method, label), parts);
       const target: Target = { timed, topic, answers, startCalls: 0, waiting: 0, shared: new Map() };
       this.targets.set(instance, new Map(this.targets.get(instance)).set(declarationOf(method), target));

@@ -132,7 +132,7 @@ export class Subjects {
     }
     const end = name.indexOf(' ');
     const isThere = subject.startsWith('m')
-      ? this.bus.hasMember(name.slice(end + 1), name.slice(0, end))
+      ? this.bus.internals.inGroups.has(name.slice(end + 1), name.slice(0, end))
       : this.node.running?.plane.view().members.some((each) => each.node.incarnation === name && isUp(each));
     return isThere ? THERE : GONE;
   }

@@ -44,7 +44,7 @@ export class MirrorPeers implements StorePeers {
     if (this.isServing) return;
     this.isServing = true;
     const ignore = (): void => undefined;
-    this.bus.handlers.add({
+    this.bus.internals.handlers.add({
       topic: CATCH_UP,
       concurrency: 1,
       handle: ({ body }) =>

@@ -117,7 +117,7 @@ export class WakeUps {
     const ids = held
       .flatMap(([id, ms]) => (ms < RESERVED_MS || window.dropRow(id) ? [id] : []))
       .slice(0, RETRIES_MAX);
-    if (ids.length > 0) bus.publishGathered(RETRIES_TOPIC, [cluster.self.name, ...ids]);
+    if (ids.length > 0) bus.internals.publishGathered(RETRIES_TOPIC, [cluster.self.name, ...ids]);
   }
 
   private gather(handler: string, count: number): Causes {
@@ -152,7 +152,7 @@ export class WakeUps {
         if (!window.isOnlyRunner(handler)) window.offer(handler);
       }
     }
-    if (forAll.length > 0) bus.publishGathered(TOPIC, forAll);
+    if (forAll.length > 0) bus.internals.publishGathered(TOPIC, forAll);
   }
 
   private sendToNext(
