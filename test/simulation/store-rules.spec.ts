@@ -71,7 +71,7 @@ const losing: History = {
   options: {},
   async play() {
     const [writer, other] = cluster.nodes as readonly [TestNode, TestNode];
-    const raises = cluster.nodes.map(({ store }) => jest.spyOn(store.budget.warnings, 'raise'));
+    const raises = cluster.nodes.map(({ store }) => jest.spyOn(store.internals.budget.warnings, 'raise'));
     const keys = Array.from({ length: 8 }, (_, index) => `key-${index}`);
     const readAll = (): unknown[] => keys.map((key) => writer.store.peek(key));
     const changeKeys = async (): Promise<void> => {

@@ -18,7 +18,7 @@ const byStore = new WeakMap<ClusterStore, Clears>();
 
 export function isPassing(error: unknown, store: ClusterStore): boolean {
   // A node that starts, or joins again after a long cut, has no copy yet. One that has left will get none.
-  if (codeOf(error) === 'CLUSTER_STORE_NOT_READY') return store.ready || store.access?.mustDefer;
+  if (codeOf(error) === 'CLUSTER_STORE_NOT_READY') return store.ready || store.internals?.access.mustDefer;
   return PASSING.includes(codeOf(error));
 }
 

@@ -102,11 +102,11 @@ export class ClusterCacheLoader {
   }
 
   private async lock(name: string): Promise<Lock> {
-    const { providers, ready } = this.store;
-    if (!ready || providers.get(ClusterLeadership).leader === null)
+    const { internals, ready } = this.store;
+    if (!ready || internals.providers.get(ClusterLeadership).leader === null)
       throw new Error('this node has no leader or no store');
     const lock = await Patience.of(this.store).whileAnswering((signal) =>
-      providers.get(ClusterLocks).acquire(name, { waitMs: WAIT_MS, signal }),
+      internals.providers.get(ClusterLocks).acquire(name, { waitMs: WAIT_MS, signal }),
     );
     if (lock === null) throw new Error(`another node has been loading for ${WAIT_MS} ms`);
     this.warning.reset();

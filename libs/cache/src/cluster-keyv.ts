@@ -110,7 +110,7 @@ export class ClusterKeyv {
     this.bytesMax = this.limitOf('bytesMax', options.bytesMax, 'bytes');
     this.entriesMax = this.limitOf('entriesMax', options.entriesMax, 'count');
     // A mock of the store has no access.
-    store.access?.whenStarted(() => {
+    store.internals?.access.whenStarted(() => {
       this.takeOverSerializer();
       Deletions.of(store).guardWrites();
     });
@@ -233,7 +233,7 @@ export class ClusterKeyv {
   }
 
   private meetKeyv(): void {
-    if (this.hasNewKeyv && this.store.providers) this.takeOverSerializer();
+    if (this.hasNewKeyv && this.store.internals) this.takeOverSerializer();
     this.hasNewKeyv = false;
   }
 
@@ -254,7 +254,7 @@ export class ClusterKeyv {
   private deleteEntry(entry: string, writing = this.writing): Promise<boolean> {
     const { store } = this;
     // A mock of the store has no key space.
-    const ttl = store.keySpace?.awaitsFill(entry) ? store.ttl(entry) : undefined;
+    const ttl = store.internals?.keySpace.awaitsFill(entry) ? store.ttl(entry) : undefined;
     if (ttl === undefined)
       return hideEntry(
         unfenced(() => store.delete(entry, writing)),
@@ -294,9 +294,9 @@ export class ClusterKeyv {
       inBatches(some, DELETED_AT_ONCE, runtimeOf(store), (key) => patience.observe(deleteKey(key)));
     // The copy may be empty only because the engine is silent.
     await deleteKeys(keys.size > 0 ? [...keys] : [PROBE_KEY]);
-    if (!store.providers.get(Cluster).engine) return;
+    if (!store.internals.providers.get(Cluster).engine) return;
     // The engine may have confirmed writes to other nodes that this copy did not have yet.
-    await patience.observe(store.access.catchUp());
+    await patience.observe(store.internals.access.catchUp());
     await deleteKeys((await this.keysOf(namespaces)).filter((key) => !keys.has(key)));
   }
 
@@ -357,10 +357,10 @@ export class ClusterKeyv {
     const entry = entryKeyOf(this.prefix, key);
     const eviction = store.ready ? this.evictionFor(key) : undefined;
     const limits = {
-      bytesMax: this.bytesMax ?? BUDGET_SHARE * store.budget.bytesAt(1),
+      bytesMax: this.bytesMax ?? BUDGET_SHARE * store.internals.budget.bytesAt(1),
       entriesMax: this.entriesMax ?? ENTRIES_MAX,
     };
-    const encoded = StoreValue.of(value, store.conditional.valueBytesMax);
+    const encoded = StoreValue.of(value, store.internals.conditional.valueBytesMax);
     const bytes = storedBytes(entry, encoded.byteLength);
     const room = eviction?.room(limits) ?? this.roomWithoutEviction(entry, limits);
     // Entries of the application may have taken the room of the cache.
@@ -403,7 +403,7 @@ export class ClusterKeyv {
     const { store } = this;
     store.markTransient(start);
     // A mock of the store has no budget.
-    store.budget?.addCache(start, () => Eviction.of(store, start));
+    store.internals?.budget.addCache(start, () => Eviction.of(store, start));
   }
 
   /** Returns true if instances of Keyv with different namespaces use this adapter, and warns once. */
@@ -420,7 +420,7 @@ export class ClusterKeyv {
   private roomWithoutEviction(entry: string, { bytesMax, entriesMax }: CacheLimits): number {
     const { store } = this;
     if (!store.ready || store.has(entry)) return Infinity;
-    return store.size < entriesMax ? Math.max(0, bytesMax - store.budget.bytes) : 0;
+    return store.size < entriesMax ? Math.max(0, bytesMax - store.internals.budget.bytes) : 0;
   }
 
   private startOf(namespace: string | undefined): string {

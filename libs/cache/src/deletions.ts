@@ -43,8 +43,8 @@ export class Deletions {
   private listening: Promise<unknown> | undefined;
 
   private constructor(private readonly store: ClusterStore) {
-    this.bus = store.providers.get(ClusterBus);
-    this.hasEngine = Boolean(store.providers.get(Cluster).engine);
+    this.bus = store.internals.providers.get(ClusterBus);
+    this.hasEngine = Boolean(store.internals.providers.get(Cluster).engine);
   }
 
   static of(store: ClusterStore): Deletions {
@@ -56,7 +56,7 @@ export class Deletions {
   /** Call it just before this node deletes the key. Resolves when the nodes have answered or are late, and never rejects. */
   announceDelete(key: string): Promise<unknown> {
     // A mock of the store has no key space.
-    const write = this.store.keySpace?.lastWrite(key);
+    const write = this.store.internals?.keySpace.lastWrite(key);
     return this.announce({ key, deleted: write && { node: write.node, time: write.time } });
   }
 
@@ -114,7 +114,7 @@ export class Deletions {
     const { bus } = this;
     // A mock of the bus has no node.
     if (!bus.internals?.node.running?.data.isMember) return [];
-    const { self, nodes } = this.store.providers.get(Cluster);
+    const { self, nodes } = this.store.internals.providers.get(Cluster);
     const names = this.hasEngine ? bus.handlersOf(TOPIC) : nodes.map(({ name }) => name);
     return names.filter((name) => name !== self.name);
   }
@@ -159,7 +159,7 @@ export class Deletions {
 
   /** The writes of a node that is gone belong to all that have them. */
   private mayHoldOwnWrite(key: string, deleted?: Seen): boolean {
-    const write = this.store.keySpace.lastWrite(key);
+    const write = this.store.internals.keySpace.lastWrite(key);
     if (write === undefined) return false;
     // In a mesh, a delete removes only the writes that its node had. A hidden one would then show again, however old it is.
     if (write.hidesOthers) return true;
@@ -169,7 +169,7 @@ export class Deletions {
         ? write.time <= deleted.time
         : write.time === deleted.time && write.node === deleted.node);
     if (isDeleted) return false;
-    const { self, nodes } = this.store.providers.get(Cluster);
+    const { self, nodes } = this.store.internals.providers.get(Cluster);
     return (
       write.node === self.name || !nodes.some(({ name, status }) => name === write.node && status === 'up')
     );

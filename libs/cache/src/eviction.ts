@@ -61,8 +61,8 @@ export class Eviction implements KeyIndex {
     private readonly store: ClusterStore,
     private readonly prefix: string,
   ) {
-    this.loading = store.indexes.add(this).then(() => (this.loading = undefined));
-    this.bus = store.providers.get(ClusterBus);
+    this.loading = store.internals.indexes.add(this).then(() => (this.loading = undefined));
+    this.bus = store.internals.providers.get(ClusterBus);
     this.stopHandling = this.bus.handle(TOPIC, ({ body }) => {
       if (Array.isArray(body)) for (const key of body) this.recency.use(String(key));
     });
@@ -110,7 +110,7 @@ export class Eviction implements KeyIndex {
 
   /** The bytes that these entries may take now. */
   room({ bytesMax }: CacheLimits): number {
-    const { budget } = this.store;
+    const { budget } = this.store.internals;
     const rest = budget.bytes - this.bytes;
     const others = this.loading === undefined ? rest : Math.min(rest, this.othersSeen);
     return Math.max(0, Math.floor(Math.min(bytesMax, budget.limitOf('cache') - others)));

@@ -57,8 +57,8 @@ export class LateDeletes {
     const { store } = this;
     // A mock of the store has no node.
     if (!this.isRegistered)
-      store.providers
-        ?.get(ClusterBus)
+      store.internals?.providers
+        .get(ClusterBus)
         .internals?.node.register('cache', { finish: () => this.finishDeletes() });
     this.isRegistered = this.isRepeating = true;
     while (this.pending.size > 0) {

@@ -24,7 +24,7 @@ export type TextParser = (text: string) => unknown;
  */
 export function stopSerializing(adapter: object, store: ClusterStore): TextParser | undefined {
   let parse: TextParser | undefined;
-  for (const { providers } of store.providers.get(ModulesContainer, { strict: false }).values()) {
+  for (const { providers } of store.internals.providers.get(ModulesContainer, { strict: false }).values()) {
     const manager = providers.get('CACHE_MANAGER')?.instance;
     const stores = isRecord(manager) ? manager['stores'] : undefined;
     if (!Array.isArray(stores)) continue;

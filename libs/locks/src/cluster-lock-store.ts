@@ -28,7 +28,7 @@ export class ClusterLockStore implements LockStore {
     if (fencingToken === undefined) return { acquired: false };
     try {
       // The holder must read what earlier holders have written (X6).
-      await this.store.access.catchUp();
+      await this.store.internals.access.catchUp();
     } catch (error) {
       // If this fails too, the lock ends with its time to live.
       await this.release(key, owner).catch(() => undefined);
@@ -45,7 +45,7 @@ export class ClusterLockStore implements LockStore {
   }
 
   async release(key: string, owner: string): Promise<boolean> {
-    await this.store.access.spreadWrites();
+    await this.store.internals.access.spreadWrites();
     return this.change(key, owner, (entry, revision) =>
       unfenced(() => this.store.delete(entry, { if: revision })),
     );

@@ -170,7 +170,7 @@ export class ClusterSessions extends Store {
     return this.#answer(done, async () => {
       const ids: string[] = [];
       await this.#entries.visitSessions((id) => ids.push(id));
-      await inBatches(ids, CLEARED_AT_ONCE, this.#store.runtime, (id) => this.#destroy(id));
+      await inBatches(ids, CLEARED_AT_ONCE, this.#store.internals.runtime, (id) => this.#destroy(id));
     });
   }
 
@@ -200,7 +200,9 @@ export class ClusterSessions extends Store {
 
   #lifetimeOf({ cookie }: Partial<WebSession>): number {
     const { originalMaxAge, maxAge, expires } = cookie ?? {};
-    const untilExpiry = expires ? new Date(expires).getTime() - this.#store.runtime.wall() : undefined;
+    const untilExpiry = expires
+      ? new Date(expires).getTime() - this.#store.internals.runtime.wall()
+      : undefined;
     const ms = [originalMaxAge, maxAge, untilExpiry].find(Number.isFinite) ?? this.#ttlMs;
     return Math.min(Math.max(ms, 0), LIFETIME_MS_MAX);
   }

@@ -27,7 +27,7 @@ export class RecentLogouts {
   private failovers = 0;
 
   private constructor(private readonly store: ClusterStore) {
-    store.access.doubts.subscribe(
+    store.internals.access.doubts.subscribe(
       () => void this.repeatAll([...this.logouts.keys()].toReversed(), ++this.failovers),
     );
   }
@@ -41,7 +41,7 @@ export class RecentLogouts {
     const key = keyOf(id);
     const legacyId = isLegacy ? id : logouts.get(key)?.legacyId;
     logouts.delete(key);
-    logouts.set(key, { at: this.store.runtime.mono(), legacyId });
+    logouts.set(key, { at: this.store.internals.runtime.mono(), legacyId });
     if (logouts.size <= LOGOUTS_MAX) return;
     // A `Map` skips its deleted entries anew for each iterator, so many are dropped at once.
     for (const oldest of logouts.keys()) {
@@ -53,12 +53,12 @@ export class RecentLogouts {
   /** The application may use an id again when its marker has expired. An earlier save has either come first, or found the marker lost. */
   noteCreation(key: string): void {
     const at = this.logouts.get(key)?.at ?? Infinity;
-    if (this.store.runtime.mono() - at >= MARKER_MS) this.logouts.delete(key);
+    if (this.store.internals.runtime.mono() - at >= MARKER_MS) this.logouts.delete(key);
   }
 
   /** A failure needs no report, because the requests with a session fail in the same way. */
   private async repeatAll(keys: readonly string[], failover: number): Promise<void> {
-    const { runtime, access } = this.store;
+    const { runtime, access } = this.store.internals;
     const failed: string[] = [];
     await inBatches(keys, REPEATED_AT_ONCE, runtime, async (key) => {
       if (failover !== this.failovers || !this.logouts.has(key)) return;
@@ -73,11 +73,11 @@ export class RecentLogouts {
   /** Writes only if the session is back. */
   private async repeatLogout(key: string): Promise<void> {
     const { store } = this;
-    const records = store.sessionRecords;
+    const records = store.internals.sessionRecords;
     const end = (value: unknown): unknown =>
       value === undefined || isMarker(value) ? undefined : LOGGED_OUT;
     const legacyId = this.logouts.get(key)?.legacyId;
-    if (end(store.peek(key))) await store.changeEntry(key, end, () => MARKER_MS);
+    if (end(store.peek(key))) await store.internals.changeEntry(key, end, () => MARKER_MS);
     if (legacyId !== undefined && store.has(LEGACY_PREFIX + legacyId))
       await unfenced(() => store.delete(LEGACY_PREFIX + legacyId, withoutClaim()));
     if (await records.isUsable()) await records.changeEntry(key, end, () => MARKER_MS);

@@ -55,7 +55,7 @@ export class ExactCounts {
     };
     this.waiting++;
     try {
-      await this.store.changeEntry(key, change, () => ttl);
+      await this.store.internals.changeEntry(key, change, () => ttl);
       this.isSilent = false;
       return answer;
     } finally {

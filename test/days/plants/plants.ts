@@ -380,7 +380,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'clear() deletes only what its node has': {
     file: 'cache/src/cluster-keyv.ts',
-    from: '!store.providers.get(Cluster).engine',
+    from: '!store.internals.providers.get(Cluster).engine',
     to: '$& || PLANTED',
     fault: 'outlives clear()',
     seed: 342,

@@ -60,9 +60,9 @@ it('a failed save of a session of version 0.1 names no id', async () => {
   const sessions = new ClusterSessions(node.store);
   const session = { cookie: { originalMaxAge: 60_000 } };
   await cluster.finish(node.store.set(`session:${SECRET}`, JSON.stringify(session)));
-  const changeEntry = node.store.changeEntry.bind(node.store);
+  const changeEntry = node.store.internals.changeEntry.bind(node.store.internals);
   // The engine fails between the read and the write.
-  jest.spyOn(node.store, 'changeEntry').mockImplementation((key, change, ttlOf) => {
+  jest.spyOn(node.store.internals, 'changeEntry').mockImplementation((key, change, ttlOf) => {
     const failLater = (value: unknown): unknown => {
       if (key.includes(SECRET)) (cluster.engine as MemoryEngine).isAvailable = false;
       return change(value);

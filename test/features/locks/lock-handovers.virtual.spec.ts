@@ -86,7 +86,7 @@ it('X6: refuses the lock on the side of an unresolved partition that lacks the w
 
 it('X6: asks no other node while the lock stays on this one', async () => {
   const [, one] = await start();
-  const catchUp = jest.spyOn(one.store.access, 'catchUp');
+  const catchUp = jest.spyOn(one.store.internals.access, 'catchUp');
   for (let round = 0; round < 5; round++) await locked(one, (store) => store.set('balance', round));
   expect(catchUp).toHaveBeenCalledTimes(1);
 });

@@ -100,7 +100,7 @@ describe('permits (Z6)', () => {
   it('lets a holder read what the earlier holder of another slot wrote (X6)', async () => {
     const [writer, reader] = cluster.nodes.filter(({ isLeader }) => !isLeader) as [TestNode, TestNode];
     await reader.get(ClusterLocks).run('pdf', () => undefined);
-    const catchUp = jest.spyOn(reader.store.access, 'catchUp');
+    const catchUp = jest.spyOn(reader.store.internals.access, 'catchUp');
     const proof = jest.spyOn(reader.get(ClusterLocks)['decisions'].registers, 'hasEarlierWrites');
     await cluster.finish(
       writer.get(ClusterLocks).run('pdf', () => writer.store.set('pages', 1), { permits: 1_000 }),

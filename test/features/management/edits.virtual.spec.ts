@@ -46,7 +46,7 @@ it('changes only the edited field of any value', async () => {
     }),
     { seed: 1, numRuns: 60 },
   );
-  expect(node(0).store.isConditional('any')).toBe(false);
+  expect(node(0).store.internals.isConditional('any')).toBe(false);
 });
 
 it.each([
@@ -85,7 +85,7 @@ it.each([
   const newer = await call('GET', key);
   expect(newer.value).toBe(2);
   expect((await call('PUT', key, `&seen=${newer.digest}`, '5')).status).toBe(200);
-  expect(node(0).store.isConditional(key)).toBe(key === 'conditional');
+  expect(node(0).store.internals.isConditional(key)).toBe(key === 'conditional');
   await answered(node(1).store.delete(key));
   expect(await call('PUT', key, `&seen=${newer.digest}&keepTtl=true`, '5')).toMatchObject({
     status: 412,

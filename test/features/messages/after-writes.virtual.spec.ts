@@ -105,7 +105,7 @@ describe('on an engine whose changes reach one node late', () => {
 
 it('lets a message wait for the end of a page of changes that leaves out its write', async () => {
   await start('engine');
-  const { mirror, feed } = Reflect.get(storeOf('b').access.running(), 'running');
+  const { mirror, feed } = Reflect.get(storeOf('b').internals.access.running(), 'running');
   const { follow } = feed.engine;
   const page: (() => void)[] = [];
   feed.engine.follow = (after: number, changed: (change: unknown) => void, signal: AbortSignal) =>

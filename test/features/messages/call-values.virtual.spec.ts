@@ -347,7 +347,7 @@ it('leaves out the circular fields of an error, such as the connection of a driv
 });
 
 it('sends arguments that a node of 0.9.0 can pass to apply()', async () => {
-  const request = jest.spyOn(follower().get(ClusterBus), 'requestLeader');
+  const request = jest.spyOn(follower().get(ClusterBus).internals, 'requestLeader');
   await passOn(new User(1), 2);
   const body = request.mock.calls[0]?.[2] as unknown[];
   expect(Array.of.apply(Array, body)).toEqual([undefined, { part: 1, name: 'ada', password: 'secret' }, 2]);

@@ -121,8 +121,8 @@ describe('the rate limiter', () => {
 
   it('gives punctual turns although each answer is slow', async () => {
     const { store } = node(0);
-    const change = store.changeEntry.bind(store);
-    store.changeEntry = async (...args) => {
+    const change = store.internals.changeEntry.bind(store.internals);
+    store.internals.changeEntry = async (...args) => {
       const isWritten = await change(...args);
       await new Promise<void>((resolve) => node(0).get<Runtime>(RUNTIME).after(80, resolve));
       return isWritten;

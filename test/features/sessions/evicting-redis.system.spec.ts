@@ -45,14 +45,19 @@ describeRedis('a Redis of 10 MB with volatile-lru', () => {
     await ask(port, 'SETRANGE', 'users', '600000', 'x');
     if (expiry) await ask(port, 'SET', 'page', PAGE, expiry, '600');
     const store = await openStore(`redis://127.0.0.1:${port}`);
-    await until('the keys are measured', () => store.ready && store.budget.limitOf('session') < 1_000_000);
+    await until(
+      'the keys are measured',
+      () => store.ready && store.internals.budget.limitOf('session') < 1_000_000,
+    );
     const cache = new ClusterKeyv(store, { ack: 'quorum' });
     await cache.set('page', PAGE);
     expect(await cache.get('page')).toBe(PAGE);
     for (let at = 0; at < 3_000; at++) await cache.set(`page:${at}`, PAGE);
     expect(await ask(port, 'SET', 'order', 'x'.repeat(50_000))).toBe('OK');
     // Counts cannot be evicted, so they must stop before logins do.
-    expect(store.budget.limitOf('throttler')).toBeLessThan(store.budget.limitOf('session'));
+    expect(store.internals.budget.limitOf('throttler')).toBeLessThan(
+      store.internals.budget.limitOf('session'),
+    );
   });
 
   it.each([

@@ -314,7 +314,7 @@ describe('expired entries (S5)', () => {
 
   it('do not end early because the clock of one node is ahead', async () => {
     await start(['a']);
-    const { runtime } = storeOf('a');
+    const { runtime } = storeOf('a').internals;
     await cluster.finish(storeOf('a').set('session', 1, { ttl: 600_000 }));
     // It starts an hour early, too, and so counts as the oldest node.
     let aheadMs = -3_600_000;

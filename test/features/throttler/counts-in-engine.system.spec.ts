@@ -213,7 +213,7 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter(({ name 
       const replicas = await startReplicas([engineAt(url), engineAt()]);
       expect(await replicas[0].send('first', 3, 2)).toBe(2);
       await until('both use the store', () =>
-        replicas.every(({ node }) => !node.store.requestCounts.isUsable),
+        replicas.every(({ node }) => !node.store.internals.requestCounts.isUsable),
       );
       expect(await flood(replicas, 'ada', 20)).toBe(20);
     });
@@ -222,7 +222,7 @@ for (const { name, describe, start, urlAt, engineOf } of ENGINES.filter(({ name 
       const [current, former] = await startReplicas([engineAt(), engineAt(undefined, false)]);
       expect([await former.send('ada', 3, 10), await current.send('ada', 3, 10), steps]).toEqual([3, 3, 0]);
       await former.node.stop();
-      await until('it uses the engine', () => current.node.store.requestCounts.isUsable);
+      await until('it uses the engine', () => current.node.store.internals.requestCounts.isUsable);
       expect([await current.send('ada', 10, 10), steps]).toEqual([4, 1]);
     });
 

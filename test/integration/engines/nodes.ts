@@ -148,19 +148,23 @@ export async function useEverything(node: TestNode): Promise<void> {
 }
 
 export function reportsLoss(store: ClusterStore): boolean {
-  return store.providers.get(Cluster).warnings.some(({ code }) => code === 'CLUSTER_STORE_INCOMPLETE');
+  return store.internals.providers
+    .get(Cluster)
+    .warnings.some(({ code }) => code === 'CLUSTER_STORE_INCOMPLETE');
 }
 
 /** What the node says about entries that the engine lacks, once it has all changes. */
 export async function listVerdicts(store: ClusterStore): Promise<string[]> {
-  await until('it is current', () => store.access.catchUp().then(() => true));
-  const codes = store.providers.get(Cluster).warnings.map(({ code }) => code);
+  await until('it is current', () => store.internals.access.catchUp().then(() => true));
+  const codes = store.internals.providers.get(Cluster).warnings.map(({ code }) => code);
   return codes.filter((code) => code === 'CLUSTER_STORE_INCOMPLETE' || code === 'CLUSTER_STORE_UNVERIFIED');
 }
 
 /** Resolves when the only node of a store has seen a witness that it wrote after this call. */
 export async function awaitWitness(store: ClusterStore): Promise<void> {
   let isSeen = false;
-  (store.access.provider as MirrorStore).reserved.subscribe((key) => (isSeen ||= key.startsWith('witness:')));
+  (store.internals.access.provider as MirrorStore).reserved.subscribe(
+    (key) => (isSeen ||= key.startsWith('witness:')),
+  );
   await until('it has a witness', () => isSeen);
 }

@@ -30,6 +30,6 @@ export class KeyMask {
 
   private listPrefixes(): readonly string[] {
     // A mock of the store has no budget.
-    return [...SECRET_PREFIXES, ...(this.store.budget?.cachePrefixes ?? [])];
+    return [...SECRET_PREFIXES, ...(this.store.internals?.budget.cachePrefixes ?? [])];
   }
 }

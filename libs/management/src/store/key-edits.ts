@@ -53,8 +53,11 @@ async function changeSeen<Result>(
     const cause = seen === ABSENT ? 'exists' : exists ? 'has changed since it was read' : 'is gone';
     throw conditionFailed(`nothing was ${done}, because the key ${JSON.stringify(key)} ${cause}`);
   };
-  if (ack !== 'local') await store.access.catchUp();
-  if (store.isEphemeral(key) || (!store.isConditional(key) && store.status.guarantee === null)) {
+  if (ack !== 'local') await store.internals.access.catchUp();
+  if (
+    store.internals.keySpace.isEphemeral(key) ||
+    (!store.internals.isConditional(key) && store.status.guarantee === null)
+  ) {
     compare(store.has(key), store.peek(key));
     return change();
   }

@@ -73,7 +73,8 @@ export class KeysController {
   async read({ response, path, query }: Input<typeof calls.read>): Promise<Answer<typeof calls.read>> {
     const { key } = path;
     const ttl = this.ttlOf(key);
-    const hasRevision = this.store.isConditional(key) && !this.store.isEphemeral(key);
+    const hasRevision =
+      this.store.internals.isConditional(key) && !this.store.internals.keySpace.isEphemeral(key);
     const stored = hasRevision ? await this.current(key, response) : this.store.peek(key);
     return { key, ...formOf(stored, query.typed), ...lifeOf(ttl) };
   }

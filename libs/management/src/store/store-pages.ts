@@ -32,13 +32,13 @@ export class StorePages {
       delete: (key) => keys.delete(key),
       ended: () => this.drop(),
     };
-    this.current = { index, sorted: this.store.indexes.add(index).then(() => keys) };
+    this.current = { index, sorted: this.store.internals.indexes.add(index).then(() => keys) };
     return this.current.sorted;
   }
 
   private drop(): void {
     this.cancel?.();
-    if (this.current !== undefined) this.store.indexes.remove(this.current.index);
+    if (this.current !== undefined) this.store.internals.indexes.remove(this.current.index);
     this.current = undefined;
   }
 }

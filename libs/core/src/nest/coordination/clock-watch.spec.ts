@@ -21,7 +21,10 @@ describe('ClockWatch', () => {
     plane = new FakePlane({ name: 'me' } as FakePlane['config']);
     plane.show({ members: [member(plane.self), member(other)] });
     warnings = ClusterWarnings.to({ warn, log: warn });
-    const bus = { handlers: { add: jest.fn() }, request: () => Promise.resolve(answerOf(aheadMs)) };
+    const bus = {
+      internals: { handlers: { add: jest.fn() } },
+      request: () => Promise.resolve(answerOf(aheadMs)),
+    };
     clock = new ClusterClock();
     watch = new ClockWatch(bus, warnings, clock, new StoreClock());
     watch.start(plane);
@@ -51,7 +54,12 @@ describe('ClockWatch', () => {
     const request = (): Promise<number[]> =>
       new Promise((resolve) => setTimeout(resolve, 8_000, answerOf(askedAfterMs)));
     watch.stop();
-    watch = new ClockWatch({ handlers: { add: jest.fn() }, request }, warnings, clock, new StoreClock());
+    watch = new ClockWatch(
+      { internals: { handlers: { add: jest.fn() } }, request },
+      warnings,
+      clock,
+      new StoreClock(),
+    );
     plane.show({ members: [plane.self, other, nodeInfo('third')].map((node) => member(node)) });
     watch.start(plane);
     await jest.advanceTimersByTimeAsync(10_000);

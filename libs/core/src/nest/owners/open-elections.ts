@@ -131,7 +131,7 @@ export class OpenElections implements Openings {
   ): Promise<Opening | undefined> {
     let stored: Opening | undefined;
     await confirmFences();
-    await this.store.changeEntry<Opening>(
+    await this.store.internals.changeEntry<Opening>(
       OPENING_PREFIX + name,
       (value) => {
         checkFences();

@@ -40,7 +40,7 @@ export class OpenedEntries {
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(OWN_EVENTS) events: EventDispatcher,
   ) {
-    store.keySpace.changes.subscribe(({ key }) => {
+    store.internals.keySpace.changes.subscribe(({ key }) => {
       if (!key.startsWith(OPENING_PREFIX)) return;
       // The store is in the middle of a change, and may have run the write in the context of its caller.
       inCleanContext(() => queueMicrotask(() => this.review(key.slice(OPENING_PREFIX.length), true)));
@@ -58,7 +58,7 @@ export class OpenedEntries {
   /** The entry in this node's copy of the store. */
   peek(name: string): Opening | undefined {
     return this.store.ready
-      ? readOpening(this.store.keySpace.read(OPENING_PREFIX + name)?.peek())
+      ? readOpening(this.store.internals.keySpace.read(OPENING_PREFIX + name)?.peek())
       : undefined;
   }
 
@@ -102,7 +102,7 @@ export class OpenedEntries {
 
   private reviewAll(): void {
     if (!this.store.ready) return;
-    const stored = Array.from(this.store.keySpace.entries(OPENING_PREFIX), ([key]) => key)
+    const stored = Array.from(this.store.internals.keySpace.entries(OPENING_PREFIX), ([key]) => key)
       .filter((key) => key.startsWith(OPENING_PREFIX))
       .map((key) => key.slice(OPENING_PREFIX.length));
     for (const name of new Set([...stored, ...this.leadership.entered.keys()])) this.review(name);

@@ -115,7 +115,7 @@ export class RateEntries {
   /** The queues keep their places. */
   async resetKey(key: string): Promise<void> {
     this.local.delete(key);
-    await this.store.changeEntry(
+    await this.store.internals.changeEntry(
       entryKeyOf(key),
       (value) =>
         value === undefined ? undefined : { ...UNUSED, line: this.readState(key, value).line ?? [] },
@@ -134,7 +134,7 @@ export class RateEntries {
   }
 
   private peekState(key: string): RateState {
-    return this.readState(key, this.store.keySpace.read(entryKeyOf(key))?.peek());
+    return this.readState(key, this.store.internals.keySpace.read(entryKeyOf(key))?.peek());
   }
 
   private readState(key: string, value: unknown = UNUSED): RateState {
@@ -147,7 +147,7 @@ export class RateEntries {
 
   private async changeState(key: string, change: (state: RateState) => RateState | undefined): Promise<void> {
     const since = this.waits.mono();
-    const writing = this.store.changeEntry(
+    const writing = this.store.internals.changeEntry(
       entryKeyOf(key),
       (value) => change(this.readState(key, value)),
       (state) => Math.max(0, endOfState(state) - this.clock.now()) + this.clock.measureLead() + SPARE_MS,
@@ -193,14 +193,16 @@ export class RateEntries {
   /** A new node whose clock is fast would block a key for all nodes, so it first learns their clocks. */
   private knowsTime(): boolean {
     return this.clock.isSure(() =>
-      this.store.access.provider ? this.cluster.nodes.filter(isUp).length - 1 : 0,
+      this.store.internals.access.provider ? this.cluster.nodes.filter(isUp).length - 1 : 0,
     );
   }
 
   private awaitTime(): Promise<unknown> {
-    return (this.clockWait ??= holdsWithin(CLOCK_WAIT_MS, () => this.knowsTime(), this.store.runtime).finally(
-      () => (this.clockWait = undefined),
-    ));
+    return (this.clockWait ??= holdsWithin(
+      CLOCK_WAIT_MS,
+      () => this.knowsTime(),
+      this.store.internals.runtime,
+    ).finally(() => (this.clockWait = undefined)));
   }
 }
 

@@ -26,10 +26,10 @@ export class ChangeReporter {
   ) {
     events.registerJudge((event) => {
       if (!(event instanceof StoreWrittenEvent)) return 'end';
-      return store.keySpace.read(event.key) ? 'current' : 'outdated';
+      return store.internals.keySpace.read(event.key) ? 'current' : 'outdated';
     });
-    store.keySpace.changes.subscribe((change) => {
-      store.indexes.changed(change.key, change.type === 'written' ? change.value : undefined);
+    store.internals.keySpace.changes.subscribe((change) => {
+      store.internals.indexes.changed(change.key, change.type === 'written' ? change.value : undefined);
       this.report(change);
     });
   }

@@ -14,15 +14,8 @@ import {
   type PartitionDiff,
   type RecoveryMode,
 } from '@nest-cluster/protocol';
-import type {
-  ConditionalStore,
-  CurrentEntry,
-  StoreCounters,
-  StoreRevision,
-  StoreRevisionOf,
-} from '../../ports/store-provider.js';
+import type { StoreCounters, StoreRevision, StoreRevisionOf } from '../../ports/store-provider.js';
 import type { StoreValue } from '../../planes/index.js';
-import type { CallKind } from '../coordination/call-budget.js';
 import { checkFences, confirmFences } from '../leadership/current-work.js';
 import { traced } from '../tracing/traced.js';
 import type {
@@ -32,7 +25,6 @@ import type {
   StoreImportSource,
 } from './backup/backup-options.js';
 import { StoreBackup } from './backup/store-backup.js';
-import { taken } from './ephemeral-store-entries.js';
 import { choiceOf, viewOf, type PartitionChoice, type PartitionView } from './partition-view.js';
 import { checked, checkedMode, checkedRevision, readTtl, hasCondition } from './store-input.js';
 import type {
@@ -42,11 +34,7 @@ import type {
   StoreWriteOptions,
 } from './store-options.js';
 import { ReadableStore } from './readable-store.js';
-import { RequestCounts } from './records/request-counts.js';
-import { SessionRecords } from './records/session-records.js';
 import { MergedDurations } from './merged-durations.js';
-import { isOwnEntry, isRequestCount } from './own-entries.js';
-import { UNCHANGED, Updates } from './updates.js';
 import { noteUnknown, flagOption } from '../options/call-options.js';
 import { remainingTtl } from './kept-ttl.js';
 import { conditionFailed } from './conditional-store.js';
@@ -59,8 +47,6 @@ const SMALL_BYTES = 256;
 const WRITE_COPIES = 2;
 /** Each caller of `update()` gets a decoded value of its own, which is about so many times as large as the encoded one. */
 const DECODED_FACTOR = 4;
-/** The entries of `ClusterLockStore`. */
-const LOCK_PREFIX = 'nestjs-lock:';
 
 /**
  * The replicated in-memory store of the cluster. Inject it anywhere. Reads are local and cost no message. A
@@ -70,23 +56,9 @@ const LOCK_PREFIX = 'nestjs-lock:';
  */
 @Injectable()
 export class ClusterStore extends ReadableStore {
-  private readonly updates = new Updates(
-    () => this.conditions,
-    this.budget,
-    {
-      wall: () => this.runtime.wall(),
-      mono: () => this.runtime.mono(),
-      soon: (act) => this.runtime.soon(act),
-    },
-    (key) => this.guessEntry(key),
-  );
   private readonly durations = new MergedDurations();
   private ephemeralWrites = 0;
   @Inject(StoreBackup) private readonly backup!: StoreBackup;
-  /** @internal */
-  @Inject(SessionRecords) readonly sessionRecords!: SessionRecords;
-  /** @internal */
-  @Inject(RequestCounts) readonly requestCounts!: RequestCounts;
 
   /**
    * Stores a copy of the value. Default `ack`: `quorum`. Rejects with `CLUSTER_QUORUM_UNAVAILABLE` if too few
@@ -130,9 +102,9 @@ export class ClusterStore extends ReadableStore {
       checkFences();
       const { keepTtl, ack = 'quorum', lifetime, if: expected } = (options ?? {}) as AnySetOptions;
       if (keepTtl !== undefined && flagOption('keepTtl', keepTtl, false)) {
-        this.checkRoom('update', key);
-        const kept = this.budget.admit(key, value);
-        return this.admit('update', key, WRITE_COPIES * kept.byteLength, () =>
+        this.internals.checkRoom('update', key);
+        const kept = this.internals.budget.admit(key, value);
+        return this.internals.admit('update', key, WRITE_COPIES * kept.byteLength, () =>
           this.writeKeepingTtl(key, kept, { ...options, keepTtl: false }),
         );
       }
@@ -143,10 +115,10 @@ export class ClusterStore extends ReadableStore {
             'an entry with a lifetime cannot have a condition',
           );
         const [ttl, revision] = [readTtl(options), checkedRevision(expected)];
-        this.checkRoom('conditional', key);
-        const encoded = this.budget.admit(key, value);
+        this.internals.checkRoom('conditional', key);
+        const encoded = this.internals.budget.admit(key, value);
         const write = (): Promise<number> => this.writeIf(key, encoded, ttl, revision);
-        return this.admit(
+        return this.internals.admit(
           'conditional',
           key,
           WRITE_COPIES * encoded.byteLength,
@@ -154,25 +126,31 @@ export class ClusterStore extends ReadableStore {
           revision === 'absent',
         );
       }
-      const provider = this.access.running();
+      const provider = this.internals.access.running();
       if (lifetime !== undefined) {
-        const isStored = (this.keySpace.owner(key) ?? 'ephemeral') !== 'ephemeral';
+        const isStored = (this.internals.keySpace.owner(key) ?? 'ephemeral') !== 'ephemeral';
         this.ephemeralWrites++;
-        return Promise.resolve(this.keySpace.ephemeral.set(key, value, isStored, options));
+        return Promise.resolve(this.internals.keySpace.ephemeral.set(key, value, isStored, options));
       }
-      this.checkOrdinary(key);
-      if (ack !== 'local') this.checkRoom(undefined, key);
-      const stored = this.budget.admit(key, value);
+      this.internals.checkOrdinary(key);
+      if (ack !== 'local') this.internals.checkRoom(undefined, key);
+      const stored = this.internals.budget.admit(key, value);
       const ttlMs = readTtl(options);
       const level = checked(ack);
-      const writes = this.writes.current;
-      const mustDefer = this.access.mustDeferWrite(!writes.writesWithoutCopy);
+      const writes = this.internals.writes.current;
+      const mustDefer = this.internals.access.mustDeferWrite(!writes.writesWithoutCopy);
       if (!mustDefer && (level === 'local' || stored.byteLength <= SMALL_BYTES) && writes.storesAtOnce(key))
         return writes.write(provider, key, stored, ttlMs, level);
-      return this.admit(this.budget.kindOf(key), key, WRITE_COPIES * stored.byteLength, () =>
-        mustDefer
-          ? this.defer(() => writes.write(provider, key, this.budget.admit(key, stored), ttlMs, level))
-          : writes.write(provider, key, stored, ttlMs, level),
+      return this.internals.admit(
+        this.internals.budget.kindOf(key),
+        key,
+        WRITE_COPIES * stored.byteLength,
+        () =>
+          mustDefer
+            ? this.defer(() =>
+                writes.write(provider, key, this.internals.budget.admit(key, stored), ttlMs, level),
+              )
+            : writes.write(provider, key, stored, ttlMs, level),
       );
     } catch (error) {
       return Promise.reject(error);
@@ -190,34 +168,36 @@ export class ClusterStore extends ReadableStore {
       const { ack = 'quorum' } = options;
       const confirmed = confirmFences();
       if (confirmed) await confirmed;
-      const provider = this.access.running();
+      const provider = this.internals.access.running();
       // Only this node can own such an entry, so its delete undoes nothing that a successor has written.
-      if (!this.keySpace.isEphemeral(key)) checkFences();
+      if (!this.internals.keySpace.isEphemeral(key)) checkFences();
       if (hasCondition(options)) {
         const expected = checkedRevision(options.if);
         return traced('store delete', {}, () =>
-          this.admit('conditional', key, 0, () =>
-            this.decide(key, () => this.conditions.delete(key, expected)),
+          this.internals.admit('conditional', key, 0, () =>
+            this.internals.decide(key, () => this.internals.conditions.delete(key, expected)),
           ),
         );
       }
-      if (this.keySpace.isEphemeral(key)) {
+      if (this.internals.keySpace.isEphemeral(key)) {
         this.ephemeralWrites++;
-        return this.keySpace.ephemeral.delete(key);
+        return this.internals.keySpace.ephemeral.delete(key);
       }
       const remove = (): Promise<boolean> =>
-        this.inOrder(() => this.writes.current.delete(provider, key, checked(ack), !(UNCLAIMED in options)));
-      return ack === 'local' && this.writes.current.storesAtOnce(key)
+        this.inOrder(() =>
+          this.internals.writes.current.delete(provider, key, checked(ack), !(UNCLAIMED in options)),
+        );
+      return ack === 'local' && this.internals.writes.current.storesAtOnce(key)
         ? remove()
-        : this.admit('delete', key, 0, remove);
+        : this.internals.admit('delete', key, 0, remove);
     });
   }
 
   /** Asks the leader or the engine for the current value and its revision. This is slower than `get`, but never outdated. */
   read<Value = unknown>(key: string): Promise<StoreRevisionOf<Value>> {
     return this.turn.run(async () => {
-      const { value, revision } = await this.admit('read', key, this.measureCopy(key), () =>
-        this.decide(key, () => this.conditions.current<Value>(key)),
+      const { value, revision } = await this.internals.admit('read', key, this.measureCopy(key), () =>
+        this.internals.decide(key, () => this.internals.conditions.current<Value>(key)),
       );
       return { value, revision };
     });
@@ -247,40 +227,11 @@ export class ClusterStore extends ReadableStore {
       const ttlMs = readTtl(options);
       const expiry = { ttlMs, keepsTtl: flagOption('keepTtl', options.keepTtl, ttlMs === 0) };
       return traced('store update', {}, () =>
-        this.admit('update', key, this.measureCopy(key), () =>
-          this.decide(key, () => this.updates.execute(key, fenced(change), expiry)),
+        this.internals.admit('update', key, this.measureCopy(key), () =>
+          this.internals.decide(key, () => this.internals.updates.execute(key, fenced(change), expiry)),
         ),
       );
     });
-  }
-
-  /** @internal Like `update`, but `change` returns undefined to leave the entry as it is. Resolves with true if it was written. */
-  async changeEntry<Value>(
-    key: string,
-    change: (value: unknown) => Value | undefined,
-    ttlOf: (value: Value) => number,
-  ): Promise<boolean> {
-    const result = this.admit(this.budget.kindOf(key), key, 0, () =>
-      this.decide(key, () =>
-        this.updates.execute<unknown>(
-          key,
-          (value) => change(value) ?? UNCHANGED,
-          { ttlMs: 0, keepsTtl: false },
-          (value) => ttlOf(value as Value),
-        ),
-      ),
-    );
-    return (await this.turn.spend(result)) !== UNCHANGED;
-  }
-
-  /** @internal True if this entry has `lifetime: 'node'`. */
-  isEphemeral(key: string): boolean {
-    return this.keySpace.isEphemeral(key);
-  }
-
-  /** @internal True if this entry has a revision. */
-  isConditional(key: string): boolean {
-    return this.writes.current.isConditional(key);
   }
 
   /** Deletes all current keys and web sessions, except the keys of `ClusterRateLimiter` and entries with `lifetime: 'node'`. Rejects like `delete`. */
@@ -291,10 +242,13 @@ export class ClusterStore extends ReadableStore {
       if (confirmed) await confirmed;
       checkFences();
       await this.inOrder(() =>
-        this.writes.current.clear(this.access.running(), checked(options.ack ?? 'quorum')),
+        this.internals.writes.current.clear(
+          this.internals.access.running(),
+          checked(options.ack ?? 'quorum'),
+        ),
       );
-      await this.sessionRecords.clear();
-      await this.requestCounts.clear(options.ack === 'all');
+      await this.internals.sessionRecords.clear();
+      await this.internals.requestCounts.clear(options.ack === 'all');
     });
   }
 
@@ -322,11 +276,11 @@ export class ClusterStore extends ReadableStore {
 
   /** Reads the counters, for metrics. */
   counters(): StoreCounters {
-    const counters = this.access.running().counters();
-    const decided = this.conditional.durations.read();
+    const counters = this.internals.access.running().counters();
+    const decided = this.internals.conditional.durations.read();
     return {
       ...counters,
-      writes: counters.writes + decided.count + this.updates.shared + this.ephemeralWrites,
+      writes: counters.writes + decided.count + this.internals.updates.shared + this.ephemeralWrites,
       replicationSeconds: this.durations.read(counters.replicationSeconds, decided),
     };
   }
@@ -338,12 +292,12 @@ export class ClusterStore extends ReadableStore {
 
   /** Changes the recovery mode on all nodes. `automatic` merges waiting partitions. */
   setRecovery(mode: RecoveryMode): void {
-    this.access.running().recover(checkedMode(mode));
+    this.internals.access.running().recover(checkedMode(mode));
   }
 
   /** Partitions that this node knows, including resolved ones. */
   partitions(): readonly PartitionView[] {
-    return (this.access.provider?.status().partitions ?? []).map(viewOf);
+    return (this.internals.access.provider?.status().partitions ?? []).map(viewOf);
   }
 
   /**
@@ -352,14 +306,14 @@ export class ClusterStore extends ReadableStore {
    */
   diff(partition: string): Promise<PartitionDiff> {
     return this.turn.run(async () => {
-      return this.access.running().diff(partition, (key) => this.isConditional(key));
+      return this.internals.access.running().diff(partition, (key) => this.internals.isConditional(key));
     });
   }
 
   /** Like `diff`, with all changed keys of both sides and their values. Save it before a `keep`. */
   partitionChanges(partition: string): Promise<PartitionChanges<unknown>> {
     return this.turn.run(async () => {
-      const changes = await this.access.running().changes?.(partition);
+      const changes = await this.internals.access.running().changes?.(partition);
       if (changes !== undefined)
         return { here: this.withoutMoves(changes.here), there: this.withoutMoves(changes.there) };
       throw new ClusterError('CLUSTER_PARTITION_UNKNOWN', 'a store in an engine has no sides to compare');
@@ -368,7 +322,7 @@ export class ClusterStore extends ReadableStore {
 
   /** What `keep` has dropped, latest choice first. Each node that took part keeps up to 32 MiB in memory for 24 hours. */
   droppedChanges(): readonly DroppedChanges<unknown>[] {
-    return (this.access.running().dropped?.() ?? []).map((dropped) => {
+    return (this.internals.access.running().dropped?.() ?? []).map((dropped) => {
       const entries = this.withoutMoves(dropped.entries);
       return { ...dropped, entries, total: dropped.total - dropped.entries.length + entries.length };
     });
@@ -382,7 +336,7 @@ export class ClusterStore extends ReadableStore {
    */
   resolve(partition: string, choice: PartitionChoice): Promise<void> {
     return this.turn.run(async () => {
-      const provider = this.access.running();
+      const provider = this.internals.access.running();
       const known = provider.status().partitions.find(({ id }) => id === partition);
       return provider.resolve(partition, choiceOf(choice, known));
     });
@@ -390,21 +344,7 @@ export class ClusterStore extends ReadableStore {
 
   /** A key that becomes conditional loses its plain entry (K6). An operator who repeated that as a delete would remove a live value. */
   private withoutMoves(entries: readonly ChangedEntry<unknown>[]): ChangedEntry<unknown>[] {
-    return entries.filter(({ key, value }) => value !== undefined || !this.isConditional(key));
-  }
-
-  private guessEntry(key: string): CurrentEntry<unknown> | undefined {
-    if (!this.ready) return undefined;
-    // In a mesh, only these entries are certain to have a revision in the copy.
-    if (!(this.conditions.copyHasRevisions || isOwnEntry(key) || isRequestCount(key))) return undefined;
-    const write = this.keySpace.lastWrite(key);
-    if (write === undefined) return { value: undefined, revision: 'absent' };
-    const value = this.keySpace.read(key);
-    return value && { value: value.copy(), revision: write.time, expiresAt: write.expiresAt || undefined };
-  }
-
-  private get conditions(): ConditionalStore {
-    return this.writes.current.conditions;
+    return entries.filter(({ key, value }) => value !== undefined || !this.internals.isConditional(key));
   }
 
   /** The copy of this node may lack the last expiry, so it counts only where no leader can be asked. */
@@ -421,72 +361,46 @@ export class ClusterStore extends ReadableStore {
     const ttlMs = readTtl(options);
     if (hasCondition(options)) {
       const expected = checkedRevision(options.if);
-      const entry = await this.decide(key, () => this.conditions.current(key));
+      const entry = await this.internals.decide(key, () => this.internals.conditions.current(key));
       checkFences();
-      const leftMs = remainingTtl(entry, this.runtime.wall());
+      const leftMs = remainingTtl(entry, this.internals.runtime.wall());
       if (leftMs === undefined && expected !== 'absent') throw conditionFailed(key, undefined);
       return this.writeIf(key, stored, expected === 'absent' ? ttlMs : (leftMs ?? ttlMs), expected);
     }
-    if (checked(options.ack ?? 'quorum') !== 'local' && this.conditional.decisions.hasGuarantee)
-      return void (await this.decide(key, () =>
-        this.updates.execute(
+    if (checked(options.ack ?? 'quorum') !== 'local' && this.internals.conditional.decisions.hasGuarantee)
+      return void (await this.internals.decide(key, () =>
+        this.internals.updates.execute(
           key,
           fenced(() => stored),
           { ttlMs, keepsTtl: true },
         ),
       ));
-    if (this.access.mustDefer) await this.get(key);
-    const leftMs = remainingTtl(this.keySpace.lastWrite(key), this.runtime.wall()) ?? ttlMs;
+    if (this.internals.access.mustDefer) await this.get(key);
+    const leftMs =
+      remainingTtl(this.internals.keySpace.lastWrite(key), this.internals.runtime.wall()) ?? ttlMs;
     return this.write(key, stored, { ...options, ttl: leftMs || undefined, ttlMs: undefined });
   }
 
   private writeIf(key: string, value: StoreValue, ttlMs: number, expected: StoreRevision): Promise<number> {
     return traced('store set', {}, () =>
-      this.decide(key, () => this.conditions.write(key, this.budget.admit(key, value), ttlMs, expected)),
+      this.internals.decide(key, () =>
+        this.internals.conditions.write(key, this.internals.budget.admit(key, value), ttlMs, expected),
+      ),
     );
   }
 
-  /** Of the calls for a lock of `@nestjs/locks`, only the first can be refused: the others renew or release it. */
-  private admit<Result>(
-    kind: CallKind,
-    key: string,
-    valueBytes: number,
-    call: () => Promise<Result>,
-    creates = false,
-  ): Promise<Result> {
-    // The call refuses a key that is no text.
-    if (typeof key !== 'string') return call();
-    const { budget } = this.conditional.decisions;
-    if (!key.startsWith(LOCK_PREFIX)) return budget.admit(kind, key.length + valueBytes, call);
-    return creates ? budget.admit('lock', valueBytes, call) : call();
-  }
-
-  /** Without a kind, it is that of the key. */
-  private checkRoom(kind: CallKind | undefined, key: string): void {
-    const { budget } = this.conditional.decisions;
-    if (budget.hasRefused && typeof key === 'string' && !key.startsWith(LOCK_PREFIX))
-      budget.checkRoom(kind ?? this.budget.kindOf(key));
-  }
-
   private measureCopy(key: string): number {
-    return typeof key === 'string' ? DECODED_FACTOR * (this.keySpace.read(key)?.byteLength ?? 0) : 0;
-  }
-
-  private decide<Result>(key: string, call: () => Promise<Result>): Promise<Result> {
-    this.checkOrdinary(key);
-    return this.conditional.decisions.track(call);
+    return typeof key === 'string'
+      ? DECODED_FACTOR * (this.internals.keySpace.read(key)?.byteLength ?? 0)
+      : 0;
   }
 
   private inOrder<Result>(call: () => Promise<Result>): Promise<Result> {
-    return this.access.mustDeferWrite(true) ? this.defer(call) : call();
+    return this.internals.access.mustDeferWrite(true) ? this.defer(call) : call();
   }
 
   private defer<Result>(write: () => Promise<Result>): Promise<Result> {
-    return this.access.defer(fenced(write));
-  }
-
-  private checkOrdinary(key: string): void {
-    if (this.keySpace.isEphemeral(key)) throw taken(key, 'it belongs to a node; delete it there first');
+    return this.internals.access.defer(fenced(write));
   }
 }
 

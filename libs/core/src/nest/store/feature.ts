@@ -20,6 +20,7 @@ import { StoreSubscriptions } from './store-subscriptions.js';
 import { StoreBudget } from './store-budget.js';
 import { ChangeReporter } from './change-reporter.js';
 import { StoreReporter } from './store-reporter.js';
+import { StoreInternals } from './store-internals.js';
 
 export const STORE: Feature = {
   providers: [
@@ -42,6 +43,7 @@ export const STORE: Feature = {
     ImportMarks,
     TransientKeys,
     StoreBackup,
+    StoreInternals,
   ],
   offers: [OWN_STORE, ClusterStore],
 };

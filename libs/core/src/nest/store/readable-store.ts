@@ -2,24 +2,17 @@
  * Reading the replicated store: local, without a message (S1).
  */
 import { Inject, Injectable } from '@nestjs/common';
-import { ModuleRef } from '@nestjs/core';
 import type { ApplicationValue } from '../../ports/store-provider.js';
-import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
-import { STORE_RUNTIME } from '../tokens.js';
 import { LoopBudget } from '../loop-budget.js';
-import { ConditionalEntries } from './conditional-entries.js';
 import { keyMatcher, prefixOf } from '../key-pattern.js';
-import { KeySpace } from './key-space.js';
-import { ChosenWrites } from './chosen-writes.js';
-import { notReady, StoreAccess } from './store-access.js';
+import { notReady } from './store-access.js';
 import type { StoreReadOptions } from './store-options.js';
 import { statusOf, type ClusterStoreStatus } from './store-status.js';
 import { StoreSubscriptions, type StoreEvent } from './store-subscriptions.js';
-import { KeyIndexes } from './key-indexes.js';
-import { StoreBudget } from './store-budget.js';
 import { flagOption, noteUnknown, readMs } from '../options/call-options.js';
 import { numberOf } from '../../ports/typed-value.js';
 import type { Duration, WithDurations } from '../../ports/duration-options.js';
+import { StoreInternals } from './store-internals.js';
 
 const READ_OPTIONS = ['wait'];
 
@@ -28,33 +21,17 @@ const READ_OPTIONS = ['wait'];
 export abstract class ReadableStore {
   protected readonly turn: LoopBudget;
 
-  /** @internal */
-  readonly indexes: KeyIndexes;
-
   constructor(
     @Inject(StoreSubscriptions) private readonly subscriptions: StoreSubscriptions,
     /** @internal */
-    @Inject(KeySpace) readonly keySpace: KeySpace,
-    /** @internal */
-    @Inject(ChosenWrites) protected readonly writes: ChosenWrites,
-    /** @internal */
-    @Inject(StoreAccess) readonly access: StoreAccess,
-    /** @internal */
-    @Inject(ConditionalEntries) readonly conditional: ConditionalEntries,
-    /** @internal */
-    @Inject(StoreBudget) readonly budget: StoreBudget,
-    /** @internal For adapters that are given only the store. */
-    @Inject(ModuleRef) readonly providers: ModuleRef,
-    /** @internal */
-    @Inject(STORE_RUNTIME) readonly runtime: Runtime = NODE_RUNTIME,
+    @Inject(StoreInternals) readonly internals: StoreInternals,
   ) {
-    this.turn = new LoopBudget(runtime);
-    this.indexes = new KeyIndexes(() => this.all(), runtime);
+    this.turn = internals.turn;
   }
 
   /** True once this node has the store. */
   get ready(): boolean {
-    return this.access.isReady;
+    return this.internals.access.isReady;
   }
 
   /**
@@ -63,7 +40,9 @@ export abstract class ReadableStore {
    */
   whenReady(timeoutMs?: Duration): Promise<void> {
     return this.turn.spend(
-      this.access.whenReady(typeof timeoutMs === 'string' ? readMs('timeoutMs', timeoutMs) : timeoutMs),
+      this.internals.access.whenReady(
+        typeof timeoutMs === 'string' ? readMs('timeoutMs', timeoutMs) : timeoutMs,
+      ),
     );
   }
 
@@ -73,9 +52,9 @@ export abstract class ReadableStore {
    */
   get<Value = unknown>(key: string, options?: WithDurations<StoreReadOptions>): Promise<Value | undefined> {
     noteUnknown('store.get()', options, READ_OPTIONS);
-    const { provider } = this.access;
-    if (options?.wait === undefined && this.access.mustDefer)
-      return this.turn.spend(this.access.defer(() => this.getNow<Value>(key)));
+    const { provider } = this.internals.access;
+    if (options?.wait === undefined && this.internals.access.mustDefer)
+      return this.turn.spend(this.internals.access.defer(() => this.getNow<Value>(key)));
     if (provider === undefined || !provider.isReady)
       return this.turn.spend(this.getLater(key, options?.wait ?? false));
     return this.turn.spend(this.getNow<Value>(key));
@@ -99,17 +78,19 @@ export abstract class ReadableStore {
 
   /** Milliseconds until the entry expires, by this node's copy. `Infinity` if it has no `ttl`; undefined without an entry. */
   ttl(key: string): number | undefined {
-    const write = this.lookup(key) && this.keySpace.lastWrite(key);
+    const write = this.lookup(key) && this.internals.keySpace.lastWrite(key);
     return (
       write &&
-      (write.expiresAt === 0 ? Infinity : Math.max(1, Math.ceil(write.expiresAt - this.runtime.wall())))
+      (write.expiresAt === 0
+        ? Infinity
+        : Math.max(1, Math.ceil(write.expiresAt - this.internals.runtime.wall())))
     );
   }
 
   /** Number of keys. Throws `CLUSTER_STORE_NOT_READY` before the store is ready. */
   get size(): number {
-    this.access.readable();
-    return this.keySpace.size;
+    this.internals.access.readable();
+    return this.internals.keySpace.size;
   }
 
   /** Keys that match the pattern, unordered. `*` matches any characters. Only the keys that begin like the pattern are visited. */
@@ -124,7 +105,7 @@ export abstract class ReadableStore {
 
   /** Calls the function with a copy of each value and its key, unordered. */
   forEach<Value = unknown>(act: (value: Value, key: string) => void): void {
-    for (const [key, value] of this.all()) act(valueOf<Value>(value), key);
+    for (const [key, value] of this.internals.all()) act(valueOf<Value>(value), key);
   }
 
   /** Reduces all entries, unordered, starting with `initial`. */
@@ -133,7 +114,7 @@ export abstract class ReadableStore {
     initial: Result,
   ): Result {
     let result = initial;
-    for (const [key, value] of this.all()) result = combine(result, valueOf<Value>(value), key);
+    for (const [key, value] of this.internals.all()) result = combine(result, valueOf<Value>(value), key);
     return result;
   }
 
@@ -155,27 +136,22 @@ export abstract class ReadableStore {
 
   /** Current state of this node's store. */
   get status(): ClusterStoreStatus {
-    const { bytes, bytesMax } = this.budget;
-    const disk = this.access.disk.status;
-    const status = statusOf(this.access.provider, this.subscriptions.size);
+    const { bytes, bytesMax } = this.internals.budget;
+    const disk = this.internals.access.disk.status;
+    const status = statusOf(this.internals.access.provider, this.subscriptions.size);
     return {
       ...status,
-      size: this.access.provider ? status.size + this.conditional.size : 0,
+      size: this.internals.access.provider ? status.size + this.internals.conditional.size : 0,
       bytes,
       bytesMax,
       ...(disk && { disk }),
     };
   }
 
-  /** @internal Settles all calls that wait for the store. */
-  noticeReady(): void {
-    this.access.noticeReady();
-  }
-
   /** Rejects if the entry has an unknown format. */
   private async getNow<Value>(key: string): Promise<Value | undefined> {
     // The caller knows the type of the value.
-    return this.keySpace.read(key)?.copy() as Value | undefined;
+    return this.internals.keySpace.read(key)?.copy() as Value | undefined;
   }
 
   private async getLater<Value>(key: string, given: Duration | boolean): Promise<Value | undefined> {
@@ -186,8 +162,8 @@ export abstract class ReadableStore {
   }
 
   private lookup(key: string): ApplicationValue | undefined {
-    this.access.readable();
-    return this.keySpace.read(key);
+    this.internals.access.readable();
+    return this.internals.keySpace.read(key);
   }
 
   private *select(pattern: string | undefined): IterableIterator<readonly [string, ApplicationValue]> {
@@ -195,12 +171,7 @@ export abstract class ReadableStore {
     if (pattern?.includes('*') === false) {
       const value = this.lookup(pattern);
       if (value !== undefined) yield [pattern, value];
-    } else for (const entry of this.all(prefixOf(pattern))) if (matches(entry[0])) yield entry;
-  }
-
-  private all(prefix?: string): IterableIterator<readonly [string, ApplicationValue]> {
-    this.access.readable();
-    return this.keySpace.entries(prefix);
+    } else for (const entry of this.internals.all(prefixOf(pattern))) if (matches(entry[0])) yield entry;
   }
 }
 

@@ -81,7 +81,7 @@ export class StoreReporter implements StoreProviderListener {
 
   /** Ends every subscription. */
   close(): void {
-    this.store.indexes.end();
+    this.store.internals.indexes.end();
     this.subscriptions.close();
   }
 
@@ -91,7 +91,7 @@ export class StoreReporter implements StoreProviderListener {
   }
 
   busy(): void {
-    this.store.budget.limits.refused('writes');
+    this.store.internals.budget.limits.refused('writes');
   }
 
   refused(cause: string | undefined, system: string, task = STORE_TASK): void {
@@ -124,27 +124,27 @@ export class StoreReporter implements StoreProviderListener {
   }
 
   doubted(): void {
-    this.store.access.doubts.next();
+    this.store.internals.access.doubts.next();
   }
 
   measured(): void {
-    this.store.budget.watch();
+    this.store.internals.budget.watch();
   }
 
   kindOf(key: string): DataKind {
-    return this.store.budget.kindOf(key);
+    return this.store.internals.budget.kindOf(key);
   }
 
   get isObserved(): boolean {
-    return this.store.indexes.size > 0 || this.changes.hasListeners;
+    return this.store.internals.indexes.size > 0 || this.changes.hasListeners;
   }
 
   watches(key: string): boolean {
-    return this.store.keySpace.watches(key);
+    return this.store.internals.keySpace.watches(key);
   }
 
   changed(change: ApplicationChange): void {
-    this.store.keySpace.changed('plain', change);
+    this.store.internals.keySpace.changed('plain', change);
   }
 
   /** Decorated handlers get no event for this, so it is also logged. */
@@ -160,25 +160,25 @@ export class StoreReporter implements StoreProviderListener {
   ready(readiness: StoreReadiness, unmet?: readonly string[]): void {
     const { store, events, warnings } = this;
     this.disk.ready(readiness !== 'stopped');
-    store.indexes.end();
-    void store.keySpace.review();
+    store.internals.indexes.end();
+    void store.internals.keySpace.review();
     if (readiness !== 'stopped') {
       const isComplete = readiness === 'complete';
-      if (isComplete) this.logger.log(`the store is ready: ${count(store.keySpace.size, 'key')}`);
+      if (isComplete) this.logger.log(`the store is ready: ${count(store.internals.keySpace.size, 'key')}`);
       else
         warnings.raise(
           'CLUSTER_STORE_INCOMPLETE',
-          `the store is ready with ${count(store.keySpace.size, 'key')}, but may be incomplete: the node that it was copied from ` +
+          `the store is ready with ${count(store.internals.keySpace.size, 'key')}, but may be incomplete: the node that it was copied from ` +
             'is gone and no reachable node has the rest, or a voter is up and has not answered for 30 s',
           { holds: () => unmet === undefined || !this.hasCaughtUp(unmet) },
         );
       const announce = (): void => {
-        store.noticeReady();
-        events.emit(new StoreReadyEvent(store.keySpace.size, this.runtime.wall(), isComplete));
+        store.internals.access.noticeReady();
+        events.emit(new StoreReadyEvent(store.internals.keySpace.size, this.runtime.wall(), isComplete));
       };
       events.afterHold(() => this.changes.replayChanges(announce));
       // After an early join, the store can be used before its listeners exist (N17).
-      store.noticeReady();
+      store.internals.access.noticeReady();
     }
     this.nodes.reviewState();
   }
