@@ -11,6 +11,7 @@ import {
   ClusterModule,
   ClusterStore,
 } from '@nest-cluster/core';
+import { LockListings } from '@nest-cluster/core/internal';
 
 class Jobs {}
 for (const { name, method = name, expression, workMs = 0, ...options } of JSON.parse(
@@ -84,7 +85,7 @@ const acts = {
   queue: (key, calls) =>
     Promise.all(Array.from({ length: calls }, () => locks.run(key, ({ token }) => token))),
   /** Number of calls that wait at this node as the leader. */
-  waiting: (key) => locks.waiting().get(key) ?? 0,
+  waiting: (key) => app.get(LockListings).waiting().get(key) ?? 0,
   enter: (election) => void leadership.election(election),
   leads: (election) => leadership.election(election).isLeader(),
   /** Leader work that blocks the main thread. Returns whether its signal has aborted by then. */

@@ -72,6 +72,7 @@ export { POLLED_ONLY, RequestLog } from './nest/lease-register/request-log.js';
 export { requestOf as lockRequestOf } from './nest/locks/lock-options.js';
 export { holdObservable } from './nest/application-call.js';
 export { bindLocks } from './nest/locks/with-lock.decorator.js';
+export { LockListings } from './nest/locks/lock-listings.js';
 export { NO_LOCK } from './nest/locks/lock.js';
 export { currentWork, runWork, unfenced } from './nest/leadership/current-work.js';
 export { slotKeyOf } from './nest/locks/lock-names.js';

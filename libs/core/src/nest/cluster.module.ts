@@ -40,6 +40,7 @@ import { LocalNode } from './node/local-node.js';
 import { ClusterDrainModule } from './lifecycle/drain.module.js';
 import { ClusterStartModule } from './lifecycle/start.module.js';
 import type { WithDurations } from '../ports/duration-options.js';
+import { LockListings } from './locks/lock-listings.js';
 
 type Given = ClusterOptions | StrategySource;
 type OptionsFactory = FactoryProvider<Given | Promise<Given>>;
@@ -193,6 +194,7 @@ function clusterModule(
     ],
     exports: [
       JobStatus,
+      LockListings,
       RunSearch,
       ClusterRuntime,
       ConflictCheck,

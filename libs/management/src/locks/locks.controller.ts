@@ -8,7 +8,7 @@ import { NodeRpc } from '../peers/node-rpc.js';
 import { Route, type Answer, type Input } from '../routing/route.decorator.js';
 import { lockOperations as calls } from '../openapi/operations.js';
 import { ListPages } from '../paging/list-pages.js';
-import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { RUNTIME, type Runtime, LockListings } from '@nest-cluster/core/internal';
 import { AuditLog } from '../access/audit-log.js';
 import { pageOf } from '../paging/key-page.js';
 
@@ -19,13 +19,14 @@ export class LocksController {
   constructor(
     @Inject(AuditLog) private readonly audit: AuditLog,
     @Inject(ClusterLocks) private readonly held: ClusterLocks,
+    @Inject(LockListings) private readonly listings: LockListings,
     @Inject(ClusterLeadership) private readonly leadership: Pick<ClusterLeadership, 'leader'>,
     @Inject(NodeRpc) private readonly rpc: NodeRpc,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.pages = new ListPages(
       runtime,
-      () => held.fetchAll(),
+      () => listings.fetchAll(),
       ({ key }) => key,
     );
     rpc.on('lockWaiters', (keys) => this.waiting(keys));
@@ -43,12 +44,12 @@ export class LocksController {
     });
     const withheld = [
       null,
-      ...this.held
+      ...this.listings
         .listWithheld()
         .filter((key) => key.startsWith(prefix))
         .slice(0, limit),
     ].flatMap((key) => {
-      const ms = this.held.measureWithholding(key ?? undefined);
+      const ms = this.listings.measureWithholding(key ?? undefined);
       return ms > 0 ? { key, until: Math.ceil(this.runtime.wall() + ms) } : [];
     });
     return { locks, cursor, total, ...(withheld.length > 0 && { withheld }) };
@@ -85,7 +86,7 @@ export class LocksController {
   private waiting(keys: unknown): readonly number[] {
     if (!Array.isArray(keys) || keys.length > KEYS_PER_PAGE_MAX)
       throw new Error('these are no keys of locks');
-    const counts = this.held.waiting();
+    const counts = this.listings.waiting();
     return keys.map((key: unknown) => counts.get(String(key)) ?? 0);
   }
 }

@@ -4,10 +4,9 @@
 import { isObservable } from 'rxjs';
 import { Inject, Injectable } from '@nestjs/common';
 import { ALL_LOCKS_BAR, barOf, ClusterError, PERMIT_PREFIX, STORE_DEFAULTS } from '@nest-cluster/protocol';
-import { checkKey, Samples, StoreValue, type ListedRegister } from '../../planes/index.js';
+import { checkKey, Samples } from '../../planes/index.js';
 import type { Durations } from '../../ports/durations.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js';
-import { isRecord } from '../../ports/unknown-value.js';
 import { runAlone } from '../call-origin.js';
 import type { Cluster } from '../cluster.js';
 import { Decisions } from '../coordination/decisions.js';
@@ -27,23 +26,9 @@ import { Lock, NO_LOCK } from './lock.js';
 import { holdObservable } from '../application-call.js';
 import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { WithDurations } from '../../ports/duration-options.js';
-import { CombinedRequests } from '../store/engine/combined-requests.js';
+import { LockListings, statusesOf, type LockStatus } from './lock-listings.js';
 
-export type { LockOptions };
-
-/** A lock as the status shows it. */
-export interface LockStatus {
-  /** The locked key. */
-  readonly key: string;
-  /** Name of the node that holds it. */
-  readonly holder: string;
-  /** Its fencing token. */
-  readonly token: number;
-  /** Time since it was granted, in milliseconds. */
-  readonly ageMs: number;
-  /** Number of calls in its queue, if `listAll()` has asked an engine. Beyond 64, it counts one call of each node. */
-  readonly waiting?: number;
-}
+export type { LockOptions, LockStatus };
 
 /** Counters of the locks of this node. */
 export interface LockCounters {
@@ -68,10 +53,6 @@ const RELEASE_MS = 1_000;
  */
 @Injectable()
 export class ClusterLocks {
-  /** Simultaneous calls share a listing. */
-  private readonly listings = new CombinedRequests<void, readonly ListedRegister[]>(async () => [
-    ...(await this.decisions.registers.listAll('lock')),
-  ]);
   /** All calls whose leases have not ended. The discarded tables of a `Set` would keep them alive until a full garbage collection. */
   private readonly slots: (LockClaim | undefined)[] = [];
   private readonly freeSlots: number[] = [];
@@ -90,6 +71,7 @@ export class ClusterLocks {
     @Inject(Decisions) private readonly decisions: Decisions,
     @Inject(OWN_CLUSTER) private readonly cluster: Cluster,
     @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(LockListings) private readonly listings: LockListings,
     @Inject(StoreAccess) store: StoreAccess,
     @Inject(RUNTIME) private readonly runtime: Runtime = NODE_RUNTIME,
     @Inject(OWN_EVENTS) private readonly events?: EventDispatcher,
@@ -217,12 +199,7 @@ export class ClusterLocks {
 
   /** All held locks of the cluster. With the option `engine`, it asks the engine, and each lock has `waiting`. */
   async listAll(): Promise<LockStatus[]> {
-    return [...(await this.fetchAll())];
-  }
-
-  /** @internal Like `listAll`, for a walk over several turns. */
-  async fetchAll(): Promise<Iterable<LockStatus>> {
-    return statusesOf(await this.listings.request());
+    return [...(await this.listings.fetchAll())];
   }
 
   /** The held locks that this node knows: in a mesh all, and with the option `engine` those that it holds or waits for. */
@@ -233,33 +210,10 @@ export class ClusterLocks {
     ];
   }
 
-  /** @internal For how many more milliseconds this lock, or without a key each lock, is withheld, because a lost node may hold it. */
-  measureWithholding(key?: string): number {
-    const { registers } = this.decisions;
-    const name = key === undefined ? ALL_LOCKS_BAR : barOf(nameOf(key));
-    const now = this.runtime.mono();
-    const bar = registers.peek(name);
-    return bar === undefined
-      ? 0
-      : Math.max(1, Math.ceil((registers.writtenAt(name) ?? now) + bar.ttlMs - now));
-  }
-
-  /** @internal The single locks that are withheld. */
-  listWithheld(): string[] {
-    return Array.from(this.decisions.registers.entries(barOf('lock')), ([key]) => key);
-  }
-
   /** Reads the counters, for metrics. */
   counters(): LockCounters {
     const held = this.claims.filter(({ state }) => state === 'holding').length;
     return { held, lost: this.lost, waitSeconds: this.waits.read() };
-  }
-
-  /** @internal Number of calls that wait at this node as the leader, by key. */
-  waiting(): ReadonlyMap<string, number> {
-    const prefix = nameOf('');
-    const counts = [...this.decisions.registers.waiting()].filter(([name]) => name.startsWith(prefix));
-    return new Map(counts.map(([name, count]) => [name.slice(prefix.length), count]));
   }
 
   private get claims(): LockClaim[] {
@@ -407,15 +361,4 @@ export class ClusterLocks {
 
 function leaving(): ClusterError {
   return new ClusterError('CLUSTER_STOPPED', 'this node leaves the cluster');
-}
-
-function* statusesOf(locks: Iterable<ListedRegister>): IterableIterator<LockStatus> {
-  for (const { key, register, ...rest } of locks)
-    yield { key, holder: holderIn(register.value), token: register.revision, ...rest };
-}
-
-function holderIn(value: string): string {
-  const content = new StoreValue(value).copy();
-  const holder = isRecord(content) ? content['holder'] : undefined;
-  return typeof holder === 'string' ? holder : '';
 }

@@ -26,11 +26,6 @@ export class Lock {
     private readonly claim: LockClaim,
   ) {}
 
-  /** @internal Undefined for the lock of a mock. */
-  static claimOf(lock: Lock | undefined): LockClaim | undefined {
-    return lock?.claim;
-  }
-
   /** Which of the `permits` this call holds, from 0. No other holder has the same slot, and tokens grow for each slot. */
   get slot(): number {
     return this.claim.slot;
@@ -50,4 +45,9 @@ export class Lock {
   release(): Promise<void> {
     return this.claim.release();
   }
+}
+
+/** Undefined for the lock of a mock. */
+export function claimOf(lock: Lock | undefined): LockClaim | undefined {
+  return lock?.['claim'];
 }

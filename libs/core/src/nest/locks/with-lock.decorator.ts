@@ -5,7 +5,7 @@ import { applyLimits, type GateControl } from '../method-gate.js';
 import { wrapMethod, type ProviderUse } from '../provider-method.js';
 import type { LeaseLoss } from '../coordination/held-lease.js';
 import { TextLogger } from '../text-logger.js';
-import { Lock } from './lock.js';
+import { claimOf, type Lock } from './lock.js';
 import { ClusterLocks, type LockOptions } from './cluster-locks.js';
 import { LOCK_OPTIONS, requestOf } from './lock-options.js';
 import type { WithDurations } from '../../ports/duration-options.js';
@@ -61,7 +61,7 @@ export function WithLock<Args extends never[]>(
       { options, hasOwnKey: typeof key === 'function' },
       ({ limits, confirm, open, hold, close }) => {
         const begin = async (lock: Lock): Promise<unknown> => {
-          if ((await confirm(Lock.claimOf(lock)?.hasWaited)) !== undefined) lock.signal.throwIfAborted();
+          if ((await confirm(claimOf(lock)?.hasWaited)) !== undefined) lock.signal.throwIfAborted();
           open();
           watchLoss(lock, label, hold);
           try {
@@ -83,7 +83,7 @@ export function bindLocks(instance: object, locks: ClusterLocks): void {
 
 /** Few decorated methods read the signal of their lock, so the log tells of its loss. */
 function watchLoss(lock: Lock, label: string, hold?: GateControl['hold']): void {
-  const claim = Lock.claimOf(lock);
+  const claim = claimOf(lock);
   if (claim === undefined) return;
   const abortRun = hold?.(() => claim.reviewLeases());
   claim.watchLoss((error, cause) => {
