@@ -45,7 +45,7 @@ it('contains every decorator for events', () => {
 
 it('contains every public member of Cluster', () => {
   const members = Object.getOwnPropertyNames(core.Cluster.prototype);
-  const internal = ['constructor', 'plane', 'view', 'describeAll', 'describe', 'isSelf', 'isLed'];
+  const internal = ['constructor', 'plane', 'view', 'describeAll', 'describe', 'isSelf'];
   const missing = members.filter((name) => !internal.includes(name) && !page.includes(`\`${name}`));
   expect(missing).toEqual([]);
 });

@@ -58,7 +58,7 @@ async function repeat(act) {
 
 const acts = {
   state: () => ({
-    ready: store.ready && cluster.hasJoined && cluster.isLed,
+    ready: store.ready && cluster.hasJoined && cluster.internals.isLed,
     state: cluster.state,
     disk: store.status.disk,
     warnings: cluster.warnings.map(({ code }) => code),

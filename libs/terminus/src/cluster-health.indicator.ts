@@ -96,7 +96,7 @@ export class ClusterHealthIndicator {
       refusal: warnings.find(({ code }) => REFUSALS.has(code))?.message,
       isMember: cluster.isMember,
       hasJoined,
-      missesLeader: cluster.local?.has?.('missesLeader') === true,
+      missesLeader: cluster.internals?.local?.has?.('missesLeader') === true,
       loss: warnings.find(({ code }) => code === 'CLUSTER_DECISIONS_LOST')?.message,
       abstainingVoters: cluster.nodes.filter(({ abstaining }) => abstaining).map(({ name }) => name),
       isAbstaining: cluster.isStarted && cluster.self.abstaining,

@@ -67,7 +67,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     store.markTransient?.('throttler:');
     this.held = new HeldCounts(runtimeOf(store));
     // A mock of the cluster has no node.
-    cluster.local?.register('counts of the throttler', {
+    cluster.internals?.local?.register('counts of the throttler', {
       release: () => Promise.all([this.held.writeAll(), ...this.writes]),
     });
     noteUnknown('ClusterThrottlerStorage', options, ['exact']);

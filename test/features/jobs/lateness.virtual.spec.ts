@@ -65,7 +65,8 @@ it.each(WAITS)('ticks that wait for: %s', async (wait) => {
   const reach = (seconds: number) => cluster.advance(dueAt + seconds * 1_000 - cluster.now);
   const done = new Set<string>();
   stage.work = async (tick: SeenTick) => {
-    if (tick.name === 'blocker') return new Promise<void>((end) => node.cluster.runtime.after(50_000, end));
+    if (tick.name === 'blocker')
+      return new Promise<void>((end) => node.cluster.internals.runtime.after(50_000, end));
     if (wait === 'retries') throw new Error('the bank is down');
     if (wait === 'move' && tick.attempt === 1) await aborted(tick);
     done.add(tick.job);

@@ -204,7 +204,7 @@ describe('D6: a list that lacks even this node', () => {
       }
     },
     {
-      'an empty list is an answer': replaceMethod('ClusterDiscovery', 'start', (original, [task]) => {
+      'an empty list is an answer': replaceMethod('DiscoveryLoop', 'start', (original, [task]) => {
         const { strategy } = task as { strategy: ClusterStrategy };
         return original({ ...(task as object), strategy: { ...strategy, explainEmptyList: undefined } });
       }),

@@ -41,7 +41,7 @@ class Database {
   constructor(private readonly cluster: Cluster) {}
 
   async insert(row: unknown, signal?: AbortSignal): Promise<string> {
-    await new Promise<void>((resolve) => this.cluster.runtime.after(300, resolve));
+    await new Promise<void>((resolve) => this.cluster.internals.runtime.after(300, resolve));
     signal?.throwIfAborted();
     if (!this.isOpen) throw new Error('the pool is closed');
     rows.push(row);
@@ -129,7 +129,7 @@ describe('three nodes', () => {
     const leader = leaderOf(election);
     const caller = cluster.nodes.find((node) => node !== leader) as TestNode;
     const calls: Promise<unknown>[] = [];
-    const stop = caller.cluster.runtime.every(7, () =>
+    const stop = caller.cluster.internals.runtime.every(7, () =>
       calls.push(call(caller, calls.length).catch((error: unknown) => error)),
     );
     await cluster.advance(500);

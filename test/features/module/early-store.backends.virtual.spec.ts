@@ -24,7 +24,7 @@ class Settings {
 
   async onModuleInit(): Promise<void> {
     const limit = await this.load();
-    await new Promise<void>((resolve) => this.own.runtime.after(3_000, resolve));
+    await new Promise<void>((resolve) => this.own.internals.runtime.after(3_000, resolve));
     log.push(`init ${String(limit)}`);
   }
 

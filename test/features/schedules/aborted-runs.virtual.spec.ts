@@ -18,7 +18,7 @@ let stage: BacklogStage;
 const schedules = () => stage.call((crons) => crons.listSchedules());
 const logged = (text: string) => stage.lines.filter((line) => line.includes(text));
 const sleep = (ms: number) =>
-  new Promise<void>((wake) => stage.cluster.nodes[0]!.cluster.runtime.after(ms, wake));
+  new Promise<void>((wake) => stage.cluster.nodes[0]!.cluster.internals.runtime.after(ms, wake));
 const otherNode = () =>
   stage.cluster.nodes.find(({ name }) => name !== (stage.ticks[0]?.node ?? stage.leader.name))!;
 

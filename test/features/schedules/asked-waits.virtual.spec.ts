@@ -80,7 +80,7 @@ it.each([
 it('a run that has lost only its lock can cancel its schedule and make the next one', async () => {
   await stage.startWith(OnClusterSchedule('mail'), WithLock('feed', { holdMaxMs: '3s' }));
   stage.work = async ({ name }) => {
-    await new Promise<void>((wake) => stage.leader.cluster.runtime.after(5_000, wake));
+    await new Promise<void>((wake) => stage.leader.cluster.internals.runtime.after(5_000, wake));
     await ownCrons().cancel('mail', name);
     await ownCrons().schedule('mail', { name, delay: '1s' });
   };

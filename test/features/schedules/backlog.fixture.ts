@@ -38,7 +38,7 @@ export class BacklogStage extends JobStage {
   }
 
   lasting(ms: number): (tick: SeenTick) => Promise<void> {
-    const { runtime } = this.leader.cluster;
+    const { runtime } = this.leader.cluster.internals;
     return async (tick) => {
       await Promise.race([new Promise<void>((resolve) => runtime.after(ms, resolve)), aborted(tick)]);
       this.done.push(tick);

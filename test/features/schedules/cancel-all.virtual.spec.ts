@@ -24,7 +24,7 @@ const findCache = () => Object.getPrototypeOf(Reflect.get(stage.crons, 'records'
 function delaySweeps(isMutant = false): void {
   const { sweep } = findCache();
   jest.spyOn(findCache(), 'sweep').mockImplementation(async function (this: object, ...args) {
-    await new Promise<void>((wake) => stage.leader.cluster.runtime.after(2_000, wake));
+    await new Promise<void>((wake) => stage.leader.cluster.internals.runtime.after(2_000, wake));
     const answer = await sweep.apply(this, args);
     return isMutant && answer.register
       ? sweep.call(this, args[0], answer.register.revision, undefined, null)
@@ -105,7 +105,7 @@ describe('with the index', () => {
     await stage.call((crons) =>
       crons.schedule('mail', { name: 'n1', delay: '2h' }, { ...options, transaction }),
     );
-    stage.leader.cluster.runtime.after(300, () => transaction.commit());
+    stage.leader.cluster.internals.runtime.after(300, () => transaction.commit());
     expect([await cancelAll(), await names()]).toEqual([3 - left.length, left]);
   });
 
@@ -120,7 +120,7 @@ describe('with the index', () => {
     jest.spyOn(findCache(), 'sweep').mockImplementationOnce(async function (this: object, ...args) {
       const answer = await sweep.apply(this, args);
       transaction.commit();
-      await new Promise<void>((wake) => stage.leader.cluster.runtime.after(4_000, wake));
+      await new Promise<void>((wake) => stage.leader.cluster.internals.runtime.after(4_000, wake));
       return answer;
     });
     expect([await cancelAll(), stage.ticks.length, await names()]).toEqual([1, 1, []]);
@@ -151,7 +151,7 @@ describe('with the index', () => {
   it('ends while others add faster than it deletes', async () => {
     await stage.startWith(OnClusterSchedule('mail'));
     await stage.call((crons) => crons.scheduleMany('mail', [...many(600, 'a'), ...many(10, 'z')]));
-    const { runtime } = stage.leader.cluster;
+    const { runtime } = stage.leader.cluster.internals;
     delaySweeps();
     let round = 1_000;
     const stop = runtime.every(1_000, () => void stage.crons.scheduleMany('mail', many(300, `m${round++}`)));

@@ -14,7 +14,7 @@ const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
 let stage: BacklogStage;
 const sleep = (ms: number) =>
   new Promise<void>((wake) =>
-    stage.cluster.nodes.find(({ isRunning }) => isRunning)!.cluster.runtime.after(ms, wake),
+    stage.cluster.nodes.find(({ isRunning }) => isRunning)!.cluster.internals.runtime.after(ms, wake),
   );
 const runner = () => stage.cluster.node(stage.ticks.at(-1)!.node);
 const find = (name = 'n0') => stage.call((crons) => crons.getSchedule('mail', name));

@@ -19,7 +19,7 @@ const runsOn = (name: string): SeenTick[] => stage.ticks.filter(({ node }) => no
 const lasting =
   (ms: number) =>
   ({ node }: SeenTick): Promise<void> =>
-    new Promise((resolve) => stage.cluster.node(node).cluster.runtime.after(ms, resolve));
+    new Promise((resolve) => stage.cluster.node(node).cluster.internals.runtime.after(ms, resolve));
 
 async function start(setup: Setup, options: ClusterScheduleOptions, handlers = ['mail']): Promise<void> {
   stage = new JobStage({ backend: setup === 'a mesh' ? 'mesh' : 'engine' });

@@ -4,14 +4,14 @@ import { ClusterError } from '@nest-cluster/protocol';
 import type { ControlPlaneConfig } from '../planes/index.js';
 import type { ClusterStrategy } from '../ports/cluster-strategy.js';
 import { Cluster } from './cluster.js';
-import { ClusterDiscovery } from './mesh/discovery/cluster-discovery.js';
+import { ClusterDiscovery, type DiscoveryLoop } from './mesh/discovery/cluster-discovery.js';
 import type { ClusterEvent } from './events/cluster-event.js';
 import { ClusterEvents } from './events/cluster-events.js';
 import { ClusterLeadership } from './leadership/cluster-leadership.js';
 import type { ClusterOptions } from './options/cluster-options.js';
 import { ClusterModule } from './cluster.module.js';
 import { FakeLeadership, FakePlane, member, nodeInfo, turn } from './fakes.fixture.js';
-import { CREATE_CONTROL_PLANE } from './tokens.js';
+import { CREATE_CONTROL_PLANE, OWN_DISCOVERY } from './tokens.js';
 import { until } from '../ports/until.fixture.js';
 
 class Nowhere implements ClusterStrategy {
@@ -452,7 +452,7 @@ describe('ClusterModule', () => {
       const { plane, leadership } = await running();
       let strategyStops = () => {};
       const slowly = new Promise<void>((resolve) => (strategyStops = resolve));
-      jest.spyOn(app.get(ClusterDiscovery), 'stop').mockReturnValueOnce(slowly);
+      jest.spyOn(app.get<DiscoveryLoop>(OWN_DISCOVERY), 'stop').mockReturnValueOnce(slowly);
       plane.restart(new Error('out of memory'));
       plane.lead(2, FOREVER);
       strategyStops();
@@ -464,7 +464,7 @@ describe('ClusterModule', () => {
 
     it('does not rejoin when it is closed meanwhile', async () => {
       const { plane } = await running();
-      const discovery = app.get(ClusterDiscovery);
+      const discovery = app.get<DiscoveryLoop>(OWN_DISCOVERY);
       let strategyStops = () => {};
       const slowly = new Promise<void>((resolve) => (strategyStops = resolve));
       jest.spyOn(discovery, 'stop').mockImplementationOnce(() => slowly.then(() => discovery.stop()));

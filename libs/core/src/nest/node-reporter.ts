@@ -232,7 +232,7 @@ export class NodeReporter {
     if (this.node.has('diskFailed')) return `, the disk of this node has failed${this.missing()}`;
     const { state: ofNodes, members, abstainingVoters } = this.view();
     if (ofNodes === 'green')
-      return this.cluster.isLed
+      return this.cluster.internals.isLed
         ? ', the store is not in sync yet'
         : ', this node waits for a leader and its state';
     const abstaining = members.filter(({ node }) => abstainingVoters.includes(node.incarnation));

@@ -48,12 +48,6 @@ export interface LeadershipProvider {
    * nodes hold elections by name themselves, which needs a quorum.
    */
   forElection?(name: string): LeadershipProvider;
-  /** @internal Like `forElection`, for a name that no node can have led within a lease, unless the system has lost writes (L21). */
-  forNewElection?(name: string): LeadershipProvider;
-  /** @internal Prepares the proof that `forNewElection` needs. */
-  expectNewElections?(): void;
-  /** @internal Set by `registerLease()`. Without it, the nodes are counted. */
-  readonly listKeeper?: ListKeeper;
   /** Joins the election. May be called again after `stop`. */
   start(self: LeadershipSelf, listener: LeadershipListener): Promise<void>;
   /**
@@ -64,8 +58,6 @@ export interface LeadershipProvider {
   leadsUntil(token?: number): number;
   /** Token of the current term; 0 when there is none. */
   token(): number;
-  /** @internal Whether the current term has followed an earlier one of this node, with no other leader in between. */
-  followsItself?(): boolean;
   /** The leader, as far as this node knows; null when none is known. */
   leader(): LeaderView | null;
   /** Stops leading at once. The lease is released after `workEnded`. No-op on a node that does not lead. */
@@ -105,8 +97,6 @@ export interface LeadershipSelf {
 
 /** Callbacks of a leadership provider. */
 export interface LeadershipListener {
-  /** @internal Receives the list of voters. Without it, the provider keeps none. */
-  readonly listed?: ((kept: KeptList) => void) | undefined;
   /** This node leads, with this fencing token. Tokens are whole numbers that grow from term to term. */
   acquired(token: number): void;
   /** This node's term with this token has ended. */
@@ -115,7 +105,25 @@ export interface LeadershipListener {
   leaderChanged(leader: LeaderView | null): void;
 }
 
-/** @internal Keeps the list of voters with a lease in another system (V7). */
+/** What only the providers of nest-cluster add. */
+export interface OwnLeadershipProvider extends LeadershipProvider {
+  /** Like `forElection`, for a name that no node can have led within a lease, unless the system has lost writes (L21). */
+  forNewElection?(name: string): LeadershipProvider;
+  /** Prepares the proof that `forNewElection` needs. */
+  expectNewElections?(): void;
+  /** Set by `registerLease()`. Without it, the nodes are counted. */
+  readonly listKeeper?: ListKeeper;
+  /** Whether the current term has followed an earlier one of this node, with no other leader in between. */
+  followsItself?(): boolean;
+}
+
+/** What the node adds for these providers. */
+export interface OwnLeadershipListener extends LeadershipListener {
+  /** Receives the list of voters. Without it, the provider keeps none. */
+  readonly listed?: ((kept: KeptList) => void) | undefined;
+}
+
+/** Keeps the list of voters with a lease in another system (V7). */
 export interface ListKeeper {
   /** Stores the list with the lease of this term. */
   keep(token: number, list: VoterList): void;

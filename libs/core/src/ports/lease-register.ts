@@ -20,10 +20,6 @@ export interface LeaseState {
    * Leave it out if the system never loses an acknowledged write, as etcd does.
    */
   readonly era?: string | undefined;
-  /** @internal Without a record: no token of an election that was forgotten is greater (L3). */
-  readonly tokenFloor?: number;
-  /** @internal Without a record: the name is new, so no node can lead (L21). */
-  readonly isFree?: boolean;
 }
 
 /**
@@ -40,10 +36,6 @@ export interface LeaseRegister {
   readonly subject: string;
   /** For the log: where the fencing token is, if an operator must remove an invalid one. Default: the record. */
   readonly tokenPlace?: string;
-  /** @internal Set for a node that talks only to its engine. Other nodes refuse a record that excludes a mesh. */
-  readonly excludesMesh?: boolean;
-  /** @internal Its requests travel together with those of other elections that are made at the same time, and have the deadline of their batch. */
-  readonly isBatched?: boolean;
   /** Returns the current content. The signal aborts after a quarter of a lease. */
   read(signal: AbortSignal): Promise<LeaseState>;
   /**
@@ -117,4 +109,21 @@ export interface LeaseServer {
   readonly elections?: ElectionRecords | undefined;
   /** Closes the connection, after the last election has ended. Leave it out if the application owns it. */
   close?(): Promise<void> | void;
+}
+
+/** What only the node adds to the state of an election by name. */
+export interface OwnLeaseState extends LeaseState {
+  /** Without a record: no token of an election that was forgotten is greater (L3). */
+  readonly tokenFloor?: number;
+  /** Without a record: the name is new, so no node can lead (L21). */
+  readonly isFree?: boolean;
+}
+
+/** What only the node adds to a register. */
+export interface OwnLeaseRegister extends LeaseRegister {
+  /** Set for a node that talks only to its engine. Other nodes refuse a record that excludes a mesh. */
+  readonly excludesMesh?: boolean;
+  /** Its requests travel together with those of other elections that are made at the same time, and have the deadline of their batch. */
+  readonly isBatched?: boolean;
+  read(signal: AbortSignal): Promise<OwnLeaseState>;
 }

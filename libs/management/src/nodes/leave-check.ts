@@ -37,7 +37,7 @@ export class LeaveCheck {
     const peers = cluster.nodes.filter(({ self, up, role }) => !self && up && role === 'member');
     const going = await Promise.all(peers.map(async ({ name }) => (await this.isGoing(name)) && name));
     const { engine, quorum, size, voters } = cluster;
-    const leaving = cluster.listLeaving();
+    const leaving = cluster.internals.listLeaving();
     const nodes = cluster.nodes.map((node) => ({
       ...node,
       leaving: going.includes(node.name) || leaving.has(node.incarnation),

@@ -6,9 +6,9 @@ import { inCleanContext } from '../../ports/clean-context.js';
 import { checkKey } from '../../planes/index.js';
 import type {
   LeaderView,
-  LeadershipProvider,
+  OwnLeadershipProvider,
   LeadershipSelf,
-  LeadershipListener,
+  OwnLeadershipListener,
 } from '../../ports/leadership-provider.js';
 import { LeaderChangedEvent, LeadershipAcquiredEvent, LeadershipLostEvent } from './leadership-event.js';
 import type { EventDispatcher, ListenerCall } from '../events/event-dispatcher.js';
@@ -232,9 +232,9 @@ export class MainLeadership extends NodeLeadership {
   }
 
   override start(
-    provider: LeadershipProvider,
+    provider: OwnLeadershipProvider,
     self: LeadershipSelf,
-    listed?: LeadershipListener['listed'],
+    listed?: OwnLeadershipListener['listed'],
   ): Promise<void> {
     this.handsOver = false;
     return super.start(provider, self, listed);

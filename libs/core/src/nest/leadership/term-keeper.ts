@@ -6,9 +6,9 @@
 import type { Guarantee, LossReason } from '@nest-cluster/protocol';
 import type {
   LeaderView,
-  LeadershipProvider,
+  OwnLeadershipProvider,
   LeadershipSelf,
-  LeadershipListener,
+  OwnLeadershipListener,
 } from '../../ports/leadership-provider.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { Candidacy } from './candidacy.js';
@@ -42,7 +42,7 @@ export abstract class TermKeeper {
   readonly holdsWork: boolean;
   /** The monotonic time since which work could begin in the current term, without a break. */
   openSince = 0;
-  provider: LeadershipProvider | undefined;
+  provider: OwnLeadershipProvider | undefined;
   protected readonly runtime: Runtime;
   protected readonly events: EventDispatcher;
   protected readonly gate: StartGate;
@@ -167,9 +167,9 @@ export abstract class TermKeeper {
   }
 
   async start(
-    provider: LeadershipProvider,
+    provider: OwnLeadershipProvider,
     self: LeadershipSelf,
-    listed?: LeadershipListener['listed'],
+    listed?: OwnLeadershipListener['listed'],
   ): Promise<void> {
     this.candidacy.takeStep('start');
     this.candidacy.setRestraint('follower', !self.candidate);
@@ -177,7 +177,7 @@ export abstract class TermKeeper {
     this.since = 'start';
     this.reign = new Reign();
     this.provider = provider;
-    const listener: LeadershipListener = {
+    const listener: OwnLeadershipListener = {
       listed,
       acquired: (token) => this.acquired(provider, token),
       lost: (token, reason) => this.lost(token, reason),
@@ -256,7 +256,7 @@ export abstract class TermKeeper {
   }
 
   /** A provider that cannot stand back would pass the lease between the nodes that shut down (V9). */
-  private endCandidacy(provider: LeadershipProvider): void {
+  private endCandidacy(provider: OwnLeadershipProvider): void {
     const { startAsFollower } = this;
     if (startAsFollower === undefined) return;
     this.startAsFollower = undefined;
@@ -272,7 +272,7 @@ export abstract class TermKeeper {
       );
   }
 
-  protected acquired(provider: LeadershipProvider, token: number): void {
+  protected acquired(provider: OwnLeadershipProvider, token: number): void {
     if (this.term?.token === token) return;
     if (this.term !== undefined) this.lost(this.term.token, 'expired');
     const term = new LeaderTerm(
@@ -348,7 +348,7 @@ export abstract class TermKeeper {
     this.reportLeader(leader, previous);
   }
 
-  private giveUp(provider: LeadershipProvider, term: LeaderTerm, why: string): void {
+  private giveUp(provider: OwnLeadershipProvider, term: LeaderTerm, why: string): void {
     if (term.isOver) return;
     term.end((term.whyEnded = why));
     this.renewals.stop();

@@ -13,8 +13,8 @@ import {
   type LeaseRecord,
   type LeaseTiming,
 } from '@nest-cluster/protocol';
-import type { LeadershipListener, LeadershipSelf, LeaderView } from '../../ports/leadership-provider.js';
-import type { LeaseRegister } from '../../ports/lease-register.js';
+import type { OwnLeadershipListener, LeadershipSelf, LeaderView } from '../../ports/leadership-provider.js';
+import type { OwnLeaseRegister } from '../../ports/lease-register.js';
 import { pause, type BackgroundRuntime, type Cancel } from '../../ports/runtime.js';
 import { retryAfterOf, messageOf, stackOf } from '../../ports/unknown-value.js';
 import { requestInTime } from './request-in-time.js';
@@ -49,10 +49,10 @@ export class LeaseDriver {
   private readonly stopped = Promise.withResolvers<void>();
 
   constructor(
-    private readonly register: LeaseRegister,
+    private readonly register: OwnLeaseRegister,
     leaseMs: number,
     self: LeadershipSelf,
-    private readonly listener: LeadershipListener,
+    private readonly listener: OwnLeadershipListener,
     private readonly runtime: BackgroundRuntime,
     /** Called after each request that succeeded. */
     private readonly answered: () => void = () => undefined,

@@ -2,7 +2,7 @@
 import { invariant, leaseTiming, NameGate } from '@nest-cluster/protocol';
 import { orAborted } from '../../ports/abort.js';
 import { ConcurrencyLimit } from '../../ports/concurrency-limit.js';
-import type { LeaseRegister, LeaseServer, LeaseState } from '../../ports/lease-register.js';
+import type { OwnLeaseRegister, LeaseServer, LeaseState } from '../../ports/lease-register.js';
 import type { BackgroundRuntime } from '../../ports/runtime.js';
 import { LeaseBatches } from './lease-batches.js';
 import { shareTimers } from './shared-timers.js';
@@ -14,7 +14,7 @@ export const GATE = 'gate-for-new-elections'.padEnd(257, '-');
 /** Number of requests under way to a system that takes no batches. */
 const REQUESTS_MAX = 64;
 
-type Requests = Pick<LeaseRegister, 'read' | 'write'>;
+type Requests = Pick<OwnLeaseRegister, 'read' | 'write'>;
 
 export class NamedLeases {
   /** For the candidates. */
@@ -35,7 +35,7 @@ export class NamedLeases {
   }
 
   /** The register for a candidate. If the name `isNew`, the first read may prove that it is free. */
-  register(election: string, isNew = false): LeaseRegister {
+  register(election: string, isNew = false): OwnLeaseRegister {
     let mayBeFree = isNew;
     const register = this.server.register(election);
     const { read, write } = this.openRecord(election, register);

@@ -5,7 +5,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ModuleRef } from '@nestjs/core';
 import { LOCALHOST } from '../../ports/contact-point.js';
-import type { LeadershipProvider } from '../../ports/leadership-provider.js';
+import type { OwnLeadershipProvider } from '../../ports/leadership-provider.js';
 import { loopbackOf, readFacts, type LoadedStrategy } from '../options/strategy-facts.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { HooksReminder } from '../warnings/hooks-reminder.js';
@@ -88,7 +88,7 @@ export class ApplicationParts implements ApplicationSetup {
   }
 
   /** The configured leadership provider, or the election by quorum. Warns of options that it does not use. */
-  leadership(quorum: LeadershipProvider): LeadershipProvider {
+  leadership(quorum: OwnLeadershipProvider): OwnLeadershipProvider {
     const { leadershipProvider: provider = quorum, leadershipGiven } = this.options;
     for (const unused of unusedOptions(provider, leadershipGiven))
       this.warnings.raise('CLUSTER_OPTION_UNUSED', unused, { about: unused });

@@ -26,7 +26,7 @@ import { Lock, NO_LOCK } from './lock.js';
 import { holdObservable } from '../application-call.js';
 import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { WithDurations } from '../../ports/duration-options.js';
-import { LockListings, statusesOf, type LockStatus } from './lock-listings.js';
+import { holderIn, LockListings, statusesOf, type LockStatus } from './lock-listings.js';
 
 export type { LockOptions, LockStatus };
 

@@ -69,7 +69,7 @@ export function* statusesOf(locks: Iterable<ListedRegister>): IterableIterator<L
     yield { key, holder: holderIn(register.value), token: register.revision, ...rest };
 }
 
-function holderIn(value: string): string {
+export function holderIn(value: string): string {
   const content = new StoreValue(value).copy();
   const holder = isRecord(content) ? content['holder'] : undefined;
   return typeof holder === 'string' ? holder : '';

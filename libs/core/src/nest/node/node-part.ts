@@ -3,7 +3,7 @@ import type { InjectionToken, Provider, Type } from '@nestjs/common';
 import type { NodeInfo, Incarnation } from '@nest-cluster/protocol';
 import type { Membership, PlaneMachine, MessageBus } from '../../planes/index.js';
 import type { ControlPlaneListener } from '../../ports/control-plane.js';
-import type { LeadershipListener, LeadershipProvider } from '../../ports/leadership-provider.js';
+import type { OwnLeadershipListener, OwnLeadershipProvider } from '../../ports/leadership-provider.js';
 import type { ScheduleIndex } from '../../ports/schedule-index.js';
 import type { StoreEngine } from '../../ports/store-engine.js';
 import type { StoreProvider } from '../../ports/store-provider.js';
@@ -41,9 +41,9 @@ export interface RunningNode {
   readonly schedules?: ScheduleIndex | undefined;
   /** Whether this node is one of the first that its engine has seen of the cluster. Undefined until the engine has answered. */
   readonly isNewCluster?: () => boolean | undefined;
-  readonly leadership: LeadershipProvider;
+  readonly leadership: OwnLeadershipProvider;
   /** Set if the lease keeps a list for the backend. */
-  readonly listed?: LeadershipListener['listed'];
+  readonly listed?: OwnLeadershipListener['listed'];
   /** The name comes from an option or the strategy, so this node does not take another one. */
   readonly keepsName: boolean;
 }

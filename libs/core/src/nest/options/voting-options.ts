@@ -1,7 +1,7 @@
 /** Chooses from the options and the strategy how the voters are known: by name, by their number, or as a list (V1, V6). */
 import { fewestToBlock, isMajority, majority, type ListOptions } from '@nest-cluster/protocol';
 import type { ControlPlaneConfig } from '../../planes/index.js';
-import type { LeadershipProvider } from '../../ports/leadership-provider.js';
+import type { OwnLeadershipProvider } from '../../ports/leadership-provider.js';
 import type { StrategyFacts } from './strategy-facts.js';
 import type { ClusterOptions } from './cluster-options.js';
 
@@ -30,7 +30,7 @@ interface VotingOptions extends Pick<
   ClusterOptions,
   'size' | 'sizeMin' | 'votersMax' | 'lostMajority' | 'singleHost'
 > {
-  readonly leadershipProvider: Pick<LeadershipProvider, 'listKeeper'> | undefined;
+  readonly leadershipProvider: Pick<OwnLeadershipProvider, 'listKeeper'> | undefined;
   readonly disk?: unknown;
 }
 

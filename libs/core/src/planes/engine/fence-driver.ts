@@ -1,6 +1,11 @@
 /** Runs the fence against a mesh (G7), and lets elections use the leases only behind it, and as the wills have left them (G10). */
 import type { MeshFence, FenceEffect, FenceInput, FenceSurvey, LeaseRecord } from '@nest-cluster/protocol';
-import type { ElectionRecords, LeaseRegister, LeaseServer, LeaseState } from '../../ports/lease-register.js';
+import type {
+  ElectionRecords,
+  OwnLeaseRegister,
+  LeaseServer,
+  LeaseState,
+} from '../../ports/lease-register.js';
 import type { Cancel } from '../../ports/runtime.js';
 import { MachineDriver } from '../machine-driver.js';
 import type { EngineAccess } from './engine-access.js';
@@ -8,7 +13,7 @@ import type { EngineAccess } from './engine-access.js';
 export class FenceDriver {
   readonly machine: MeshFence;
   readonly driver: MachineDriver<FenceInput, FenceEffect>;
-  private readonly register: LeaseRegister;
+  private readonly register: OwnLeaseRegister;
 
   constructor(
     private readonly access: EngineAccess,
@@ -97,7 +102,11 @@ function withWills(state: LeaseState, admission: Admission): LeaseState {
   return { ...state, lease: state.lease && admission.applyWills(state.lease) };
 }
 
-function fenceRegister(register: LeaseRegister, excludesMesh: boolean, admission: Admission): LeaseRegister {
+function fenceRegister(
+  register: OwnLeaseRegister,
+  excludesMesh: boolean,
+  admission: Admission,
+): OwnLeaseRegister {
   const isOfMesh = (lease: LeaseRecord | null | undefined): boolean =>
     excludesMesh && Boolean(lease) && !lease?.excludesMesh;
   const watch = register.watch?.bind(register);

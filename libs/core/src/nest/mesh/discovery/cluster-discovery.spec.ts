@@ -1,6 +1,6 @@
 import { Logger } from '@nestjs/common';
 import type { ClusterStrategy, StrategyContext } from '../../../ports/cluster-strategy.js';
-import { ClusterDiscovery, type DiscoveryTask } from './cluster-discovery.js';
+import { DiscoveryLoop, type DiscoveryTask } from './cluster-discovery.js';
 import { CONTACTS_MAX, readContacts } from './found-contacts.js';
 import { combine } from '../../../strategies/combined/combine.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
@@ -44,7 +44,7 @@ class Strategy implements ClusterStrategy {
 }
 
 describe('ClusterDiscovery', () => {
-  let discovery: ClusterDiscovery;
+  let discovery: DiscoveryLoop;
   let strategy: Strategy;
   let found: string[][];
   let isComplete: boolean;
@@ -71,7 +71,7 @@ describe('ClusterDiscovery', () => {
     jest.spyOn(Math, 'random').mockReturnValue(0.5);
     warned = jest.spyOn(Logger.prototype, 'warn').mockImplementation();
     logged = jest.spyOn(Logger.prototype, 'log').mockImplementation();
-    discovery = new ClusterDiscovery(new ClusterWarnings());
+    discovery = new DiscoveryLoop(new ClusterWarnings());
     strategy = new Strategy();
     found = [];
     isComplete = false;

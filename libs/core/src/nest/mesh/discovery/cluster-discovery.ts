@@ -13,7 +13,7 @@ import { CONTACTS_MAX, readContacts } from './found-contacts.js';
 import { StrategyRunner } from './strategy-runner.js';
 import { ClusterWarnings, REJECTED_MS } from '../../warnings/warnings.js';
 import { messageOf, retryAfterOf } from '../../../ports/unknown-value.js';
-import { RUNTIME } from '../../tokens.js';
+import { OWN_DISCOVERY, RUNTIME } from '../../tokens.js';
 import { LoopBudget } from '../../loop-budget.js';
 import { TextLogger } from '../../text-logger.js';
 
@@ -67,6 +67,29 @@ export interface DiscoveryTask {
  */
 @Injectable()
 export class ClusterDiscovery {
+  constructor(@Inject(OWN_DISCOVERY) private readonly loop: Pick<DiscoveryLoop, keyof ClusterDiscovery>) {}
+
+  /** One entry per strategy; none before the start. */
+  get strategies(): readonly StrategyStatus[] {
+    return this.loop.strategies;
+  }
+
+  /** All contact points of the last discovery, as `host:port`. */
+  get contactPoints(): readonly string[] {
+    return this.loop.contactPoints;
+  }
+
+  /**
+   * Runs discovery now and resolves with the contact points. Rejects with the error of the strategy, or when
+   * this node is not running.
+   */
+  discoverNow(): Promise<readonly string[]> {
+    return this.loop.discoverNow();
+  }
+}
+
+@Injectable()
+export class DiscoveryLoop {
   private readonly turn: LoopBudget;
   private readonly logger = new TextLogger('ClusterDiscovery');
   private readonly rejected: Partial<Record<StrategyRejection, number>> = {};
@@ -93,7 +116,6 @@ export class ClusterDiscovery {
     this.turn = new LoopBudget(runtime);
   }
 
-  /** One entry per strategy; none before the start. */
   get strategies(): readonly StrategyStatus[] {
     if (this.task === undefined) return [];
     const { known, answeredAt, errors, lastError, rejected } = this;
@@ -101,15 +123,10 @@ export class ClusterDiscovery {
     return [{ name, contactPoints: known, answeredAt, errors, lastError, rejected: { ...rejected } }];
   }
 
-  /** All contact points of the last discovery, as `host:port`. */
   get contactPoints(): readonly string[] {
     return this.known;
   }
 
-  /**
-   * Runs discovery now and resolves with the contact points. Rejects with the error of the strategy, or when
-   * this node is not running.
-   */
   discoverNow(): Promise<readonly string[]> {
     return this.turn.run(async () => {
       const { task, runner } = this;
@@ -127,7 +144,6 @@ export class ClusterDiscovery {
     });
   }
 
-  /** @internal */
   start(task: DiscoveryTask): void {
     this.task = task;
     this.runner = new StrategyRunner(task.strategy, this.contextFor(task), task.timeoutMs, this.runtime);
@@ -136,13 +152,13 @@ export class ClusterDiscovery {
     this.schedule(0);
   }
 
-  /** @internal Asks as often as after the start, because a recovery waits for the next answers (V8). */
+  /** Asks as often as after the start, because a recovery waits for the next answers (V8). */
   hurry(): void {
     this.answersSinceStart = 0;
     if (this.task !== undefined && this.failuresInARow === 0) this.wake();
   }
 
-  /** @internal Stops discovering and announcing (D4). */
+  /** Stops discovering and announcing (D4). */
   async stop(): Promise<void> {
     const { task, runner } = this;
     this.task = undefined;

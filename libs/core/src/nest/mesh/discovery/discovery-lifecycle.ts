@@ -14,7 +14,7 @@ import { StoreLifecycle } from '../store-lifecycle.js';
 import { OWN_DISCOVERY, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';
 import { ClusterWarnings } from '../../warnings/warnings.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../../../ports/runtime.js';
-import type { ClusterDiscovery } from './cluster-discovery.js';
+import type { DiscoveryLoop } from './cluster-discovery.js';
 import { warnOfIsolation } from './isolation-warning.js';
 import { NoPeersWarning } from './no-peers-warning.js';
 import { OtherApplications } from './other-applications.js';
@@ -37,7 +37,7 @@ export class DiscoveryLifecycle {
 
   constructor(
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
-    @Inject(OWN_DISCOVERY) private readonly discovery: ClusterDiscovery,
+    @Inject(OWN_DISCOVERY) private readonly discovery: DiscoveryLoop,
     @Inject(StoreLifecycle) private readonly store: StoreLifecycle,
     @Inject(ClockWatch) private readonly clocks: ClockWatch,
     @Inject(ClusterWarnings) private readonly warnings: ClusterWarnings,

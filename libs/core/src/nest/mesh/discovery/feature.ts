@@ -1,13 +1,13 @@
 import type { Feature } from '../../node/node-part.js';
 import { OWN_DISCOVERY } from '../../tokens.js';
-import { ClusterDiscovery } from './cluster-discovery.js';
+import { ClusterDiscovery, DiscoveryLoop } from './cluster-discovery.js';
 import { DiscoveryLifecycle } from './discovery-lifecycle.js';
 import { TIMER_MAX_MS } from '../../../ports/runtime.js';
 import { DEFAULTS } from '../../options/defaults.js';
 
 export const DISCOVERY: Feature = {
   providers: [DiscoveryLifecycle],
-  offers: [OWN_DISCOVERY, ClusterDiscovery],
+  offers: [OWN_DISCOVERY, ClusterDiscovery, DiscoveryLoop],
   options: (reader) => ({
     discoveryIntervalMs: reader.integer(
       reader.at('discoveryIntervalMs', 'CLUSTER_DISCOVERY_INTERVAL_MS'),
