@@ -255,7 +255,7 @@ it.each<[fault: string, violation: RegExp, History, pathInStore: string, Mutant]
   const names = path.split('.');
   const method = names.pop() ?? '';
   const mutate = ({ store }: TestNode): void => {
-    const owner = names.reduce<object>((parent, name) => Reflect.get(parent, name), store);
+    const owner = names.reduce<object>((parent, name) => Reflect.get(parent, name), store.internals);
     Reflect.set(owner, method, mutant((Reflect.get(owner, method) as Method).bind(owner)));
   };
   expect(await run(history, 1, 'engine', mutate)).toContainEqual(expect.stringMatching(violation));

@@ -9,7 +9,7 @@ import {
   type ClusterOptions,
 } from '@nest-cluster/core';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
-import { RUNTIME, type Runtime } from '@nest-cluster/core/internal';
+import { RUNTIME, type Runtime, unwrapLeadership } from '@nest-cluster/core/internal';
 
 export type Backend = 'mesh' | 'engine';
 export const BACKENDS: readonly Backend[] = ['mesh', 'engine'];
@@ -100,7 +100,9 @@ export class Accounts {
   }
 
   private sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => (Reflect.get(this.leadership, 'runtime') as Runtime).after(ms, resolve));
+    return new Promise((resolve) =>
+      (Reflect.get(unwrapLeadership(this.leadership), 'runtime') as Runtime).after(ms, resolve),
+    );
   }
 }
 

@@ -122,7 +122,8 @@ export {
 } from './bus/message.decorators.js';
 export { keyOf, LEADER, type KeyTarget, type RequestTarget } from './bus/targets.js';
 export type { Leadership } from './leadership/leadership.js';
-export { ClusterLeadership, type ElectionStatus } from './leadership/cluster-leadership.js';
+export { ClusterLeadership } from './leadership/cluster-leadership.js';
+export type { ElectionStatus } from './leadership/main-leadership.js';
 export { leaseFromText, leaseToText } from './lease-register/lease-text.js';
 export type { EngineClient, EngineOption } from '../ports/cluster-engine.js';
 export { registerLease } from './lease-register/register-lease.js';

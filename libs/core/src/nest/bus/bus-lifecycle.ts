@@ -37,15 +37,10 @@ export class BusLifecycle {
     @Inject(RESOLVED_OPTIONS) options: ResolvedOptions,
     @Inject(LocalNode) node: LocalNode,
   ) {
+    const { gate, events, runtime, observed } = bus.internals;
     const leadership: Elected = unwrapLeadership(offered);
     explorer.register('message', (subscription, label, handle) => {
-      const handler = topicHandler(
-        subscription,
-        leadership,
-        label,
-        bus.internals.gate.guard(handle),
-        bus.internals.events,
-      );
+      const handler = topicHandler(subscription, leadership, label, gate.guard(handle), events);
       return addUntilServersClose(bus, handler);
     });
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
@@ -60,7 +55,7 @@ export class BusLifecycle {
       if (data?.isMember) data.bus.formerLeaders?.review();
     };
     for (const type of ['leaderChanged', 'electionChanged'] as const)
-      bus.internals.events.subscribe(type, reviewRequests, 'the requests to a leader');
+      events.subscribe(type, reviewRequests, 'the requests to a leader');
     let streamsUntil = Infinity;
     const unfinished = (): readonly object[] => {
       const { data } = node.started();
@@ -68,12 +63,11 @@ export class BusLifecycle {
         ? data.bus
             .unfinished()
             .filter(
-              ({ topic, isStream }) =>
-                !isHousekeeping(topic) && (!isStream || bus.internals.runtime.mono() < streamsUntil),
+              ({ topic, isStream }) => !isHousekeeping(topic) && (!isStream || runtime.mono() < streamsUntil),
             )
         : [];
     };
-    const wait = waitForOpen('messages and requests', unfinished, bus.internals.runtime);
+    const wait = waitForOpen('messages and requests', unfinished, runtime);
     const endStarting = bus.handle(STARTING_TOPIC, () => undefined);
     let stay: (() => void) | undefined;
     let incarnations = 0;
@@ -89,26 +83,26 @@ export class BusLifecycle {
       bound: () => RUNNING_BUSES.set(bus, true),
       opened: () => {
         endStarting();
-        bus.internals.gate.open();
+        gate.open();
       },
-      closing: () => bus.internals.gate.abandon(),
+      closing: () => gate.abandon(),
       drain: (timeoutMs) => {
-        streamsUntil = bus.internals.runtime.mono() + STREAM_SHARE * options.shutdownTimeoutMs;
+        streamsUntil = runtime.mono() + STREAM_SHARE * options.shutdownTimeoutMs;
         stay = bus.handle(LEAVING_TOPIC, () => undefined);
         return wait(timeoutMs);
       },
       settle: async (timeoutMs) => {
-        const deadline = bus.internals.runtime.mono() + timeoutMs;
+        const deadline = runtime.mono() + timeoutMs;
         // Links keep their order: a peer that responds knows that this node leaves, and its earlier requests have arrived.
         if (timeoutMs > 0 && !bus.internals.handlers.topics.every(isHousekeeping))
           await bus.ask(LEAVING_TOPIC, undefined, { timeoutMs: Math.min(timeoutMs, PARTING_MS) });
-        await wait(Math.max(0, Math.floor(deadline - bus.internals.runtime.mono())));
+        await wait(Math.max(0, Math.floor(deadline - runtime.mono())));
       },
       release: (timeoutMs) => node.shutdown.hasBegun && wait(Math.min(timeoutMs, PARTING_MS)),
       left: () => stay?.(),
       closed: () => {
         RUNNING_BUSES.set(bus, false);
-        bus.internals.observed.close();
+        observed.close();
       },
     });
   }

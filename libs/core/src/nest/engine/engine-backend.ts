@@ -143,12 +143,8 @@ export class EngineBackend implements Backend {
     // Instances on Cloud Run share their host name and process id, and the name of a crashed process stays taken for a session.
     const name = options.name ?? otherName(options.fallbackName, drawRandom(runtime));
     const { role, priority, sessionMs, leadership, membership } = options;
-    const bus = {
-      ...options.bus,
-      handlers: this.bus.internals.handlers,
-      writes: this.bus.internals.writes,
-      traceparent,
-    };
+    const { handlers, writes } = this.bus.internals;
+    const bus = { ...options.bus, handlers, writes, traceparent };
     return new EngineNode(
       {
         name: name as NodeName,

@@ -12,7 +12,10 @@ export class Leadership {
     own.offerAs(this);
   }
 
-  /** True while this node holds the lease. False before the start, and with the option `holdWork`. */
+  /**
+   * True while this node holds the lease. False before the start, and with the option `holdWork`. Inside a method that this node runs for
+   * a leader which lacks it, the answer is about that term.
+   */
   isLeader(): boolean {
     return this.own.isLeader();
   }

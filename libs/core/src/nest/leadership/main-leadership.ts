@@ -25,7 +25,16 @@ import type { ElectionParts } from './term-keeper.js';
 import { StartGate } from '../node/start-gate.js';
 import { SharedLimits } from '../warnings/shared-limits.js';
 import { LocalNode } from '../node/local-node.js';
-import type { ElectionStatus } from './cluster-leadership.js';
+
+/** An election by name. */
+export interface ElectionStatus {
+  /** Name of the election. */
+  readonly name: string;
+  /** Its leader, as far as this node knows; null if there is none. */
+  readonly leader: LeaderView | null;
+  /** True while this node leads it. */
+  readonly isLeader: boolean;
+}
 
 /** The elections by name of one incarnation. */
 export interface Candidacies {

@@ -13,7 +13,6 @@ import {
   type Fence,
 } from './current-work.js';
 import type { WorkKind } from './leader-term.js';
-import type { Leadership } from './leadership.js';
 import { HOLDS_WORK } from './holds-work.js';
 import { TermKeeper } from './term-keeper.js';
 import { holdsWithin } from '../with-timeout.js';
@@ -26,12 +25,16 @@ const CALLS_MS = 2_000;
 const WAITING_CALLS_MAX = 1_000;
 const NOT_LEADING = AbortSignal.abort(new ClusterError('CLUSTER_NOT_LEADER', 'this node does not lead'));
 
+interface Offered {
+  isLeader(): boolean;
+}
+
 export abstract class NodeLeadership extends TermKeeper {
   readonly turn = new LoopBudget(this.runtime);
   /** The jobs and handlers of this node that belong to this election. */
   readonly jobs = new Set<{ readonly hasRun: boolean }>();
   /** What the application has for this election, once it has asked for it. */
-  offered: Leadership | undefined;
+  offered: Offered | undefined;
   /** The cluster itself calls `isLeader()`, and not the work in whose context that happens. */
   protected isOwnQuestion = false;
   /** Number of running pieces of work for which a client waits. */
@@ -41,7 +44,7 @@ export abstract class NodeLeadership extends TermKeeper {
   /** Reports an error of leader work that no caller receives. */
   protected abstract reportError(error: unknown): void;
 
-  offerAs(offered: Leadership): void {
+  offerAs(offered: Offered): void {
     this.offered = offered;
   }
 

@@ -88,6 +88,7 @@ export class ClusterDiscovery {
   }
 }
 
+/** Does the work behind `ClusterDiscovery`. The node starts and stops it. */
 @Injectable()
 export class DiscoveryLoop {
   private readonly turn: LoopBudget;
