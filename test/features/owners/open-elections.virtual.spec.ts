@@ -244,7 +244,7 @@ describe('refusals', () => {
   it('beyond the limit of elections, also in a burst', async () => {
     const cluster = await startWorld('engine');
     const { leadership } = cluster.node('a');
-    Object.assign(leadership, { electionsMax: 5 });
+    Object.assign(unwrapLeadership(leadership), { electionsMax: 5 });
     const outcomes = await cluster.finish(
       Promise.all(listNames(7).map((name) => outcomeOf(leadership.openElection(name)))),
     );
