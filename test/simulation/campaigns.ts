@@ -74,6 +74,11 @@ export const FAULT_CAMPAIGNS: readonly Campaign[] = [
     seeds: 10,
   },
   {
+    title: 'L1, L21: a merge puts older registers back while the owners are cut off',
+    options: '--registers --owners --nodes 3 --minutes 2 --scenarios returningOwner',
+    seeds: 10,
+  },
+  {
     title: 'K9, X1: a leader holds the changes of bursts of lock calls back, and fails meanwhile',
     options: '--registers --nodes 3 --minutes 1 --scenarios lockBursts',
     seeds: 12,

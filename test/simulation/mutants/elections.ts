@@ -53,4 +53,13 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     scenarios: ['lostOwners'],
     options: ['--owners'],
   },
+  {
+    fault: 'a merge that drops a term of an election bars no candidate',
+    breaks: ['L1', 'L21'],
+    file: 'registers/merge.js',
+    find: 'sessionMs > 0',
+    replace: 'false',
+    scenarios: ['returningOwner'],
+    options: ['--owners', '--nodes', '3'],
+  },
 ];

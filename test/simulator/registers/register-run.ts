@@ -6,7 +6,7 @@ import { forgottenToken } from './forgotten-token.js';
 import { halfRecovers } from './half-recovers.js';
 import { lateAnswers } from './late-answers.js';
 import { lockBursts } from './lock-bursts.js';
-import { lostOwners } from './lost-owners.js';
+import { lostOwners, returningOwner } from './lost-owners.js';
 import { RegisterFleet } from './register-fleet.js';
 import type { RegisterImplementation } from './register-implementation.js';
 
@@ -20,7 +20,7 @@ export function installRegisters(world: World, implementation: RegisterImplement
       lateAnswers,
       halfRecovers,
       lockBursts(fleet),
-      ...(world.settings.owners ? [lostOwners] : []),
+      ...(world.settings.owners ? [lostOwners, returningOwner] : []),
     ],
     applies: () => true,
     longestMs: 0,

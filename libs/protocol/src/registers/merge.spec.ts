@@ -1,5 +1,6 @@
 import type { Incarnation } from '../node.js';
 import { CommitMark } from './commit-mark.js';
+import { ELECTIONS_BAR } from './keys.js';
 import { absorbed, forked, founded, type ForkCause } from './lineage.js';
 import { REGISTER_DEFAULTS } from './machine.js';
 import { findSufficient, merged, type WholeState } from './merge.js';
@@ -73,4 +74,15 @@ it('V11: an old copy does not win by a change that the restart has dropped', () 
   const old = write(fork(snapshot, 3, 'resumed'), 'store:a', 'old');
   for (const { copies } of [merge(old, current), merge(current, old)])
     expect(copies.get('store:a')?.register.value).toBe('current');
+});
+
+it('L1: a merge that drops a term of an election bars all elections for the time of a session', () => {
+  const lead = (state: WholeState, key: string, node: string): WholeState => {
+    const { copies, ...rest } = write(state, key, node);
+    const session = { key: `session:${node}`, register: { value: node, revision: 1, ttlMs: 4_500 } };
+    return { ...rest, copies: new Map(copies).set(session.key, session) };
+  };
+  const one = lead(fork(COMMON, 2, 'guessed'), 'election:a', 'cut off');
+  const findBar = (key: string) => merge(one, lead(COMMON, key, 'returning')).copies.get(ELECTIONS_BAR);
+  expect([findBar('election:a')?.register.ttlMs, findBar('election:b')]).toEqual([4_500, undefined]);
 });

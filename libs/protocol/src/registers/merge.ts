@@ -3,7 +3,7 @@
  * These registers get new revisions above those of both, so the loser's locks cannot be renewed, and end with their time to live.
  */
 import type { Incarnation } from '../node.js';
-import { BAR_VALUE, barOf, COMMIT_MARK, isBar, isLock, ROSTER, isRenewable } from './keys.js';
+import { BAR_VALUE, barOf, COMMIT_MARK, ELECTIONS_BAR, isBar, isElection, isLock, measureSessions, ROSTER, isRenewable } from './keys.js';
 import { differByRestarts, isForgotten, joined, outranks, seenUntil, type Side } from './lineage.js';
 import type { RegisterOptions } from './machine.js';
 import type { Conflict } from './message.js';
@@ -69,6 +69,11 @@ export function merged(
       if (dropped.revision > loserSeen) conflicts.push({ key, kept: rival?.register, dropped });
       if (isLock(key)) result.bar(barOf(key), dropped.ttlMs);
     }
+  }
+  // The leader of a dropped term may be cut off, and a candidate cannot tell the register that remains from a released one (L1).
+  if (conflicts.some(({ key }) => isElection(key))) {
+    const sessionMs = measureSessions(Array.from(loser.copies, ([key, { register }]) => [key, register]));
+    if (sessionMs > 0) result.bar(ELECTIONS_BAR, sessionMs);
   }
   const { copies, version } = result;
   return {

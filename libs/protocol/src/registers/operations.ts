@@ -22,7 +22,7 @@ import {
   ENTRY_PREFIX,
   isBar,
   isElection,
-  isSession,
+  measureSessions,
   isEntry,
   isLock,
 } from './keys.js';
@@ -116,9 +116,7 @@ export class Operations {
 
   /** The same for elections by name. All sessions have the same time to live, and a new election waits by itself. */
   barElections(): void {
-    let longestMs = 0;
-    for (const [key, { ttlMs }] of this.context.table.all)
-      if (isSession(key)) longestMs = Math.max(longestMs, ttlMs);
+    const longestMs = measureSessions(this.context.table.all);
     if (longestMs > 0) this.bar(ELECTIONS_BAR, longestMs);
   }
 
