@@ -282,7 +282,7 @@ it('two kinds with one base name work after ten minutes, and a deploy does not s
 checkRule(
   'a method that looks renamed never runs beside its predecessor',
   async () => {
-    await start('engine', ['api@a1', 'worker@w1'], Logins);
+    await start('engine', ['shop@a1', 'shop@w1'], Logins);
     await cluster.advance(12 * 60_000);
     expect([terms.length, doubles]).toEqual([1, []]);
   },

@@ -4,6 +4,7 @@ import { Inject, Injectable, type Provider } from '@nestjs/common';
 import {
   Cluster,
   ClusterCron,
+  ClusterCrons,
   ClusterLeadership,
   ClusterTick,
   LeaderOnly,
@@ -14,6 +15,7 @@ import {
 } from '@nest-cluster/core';
 import { RUNTIME, type Runtime, unwrapLeadership } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { replaceMethod } from '../store/rules.fixture.js';
 
 const APIS = ['api@a1', 'api@a2', 'api@a3'];
 const WORKERS = ['worker@w1', 'worker@w2'];
@@ -236,6 +238,66 @@ it('a leader whose handler keeps failing waits for the run of a job on its deput
   await cluster.eventually('the run has ended', () => seen.length > 0, 200_000);
   expect(seen).toEqual(['done']);
   await cluster.eventually('the lead has moved', () => APIS.indexOf(cluster.leader?.name ?? '') > 0, 40_000);
+});
+
+it('a leader whose handler keeps failing does not break off a run of which its deputy has not told it yet', async () => {
+  @Injectable()
+  class Reports extends Work {
+    @ClusterCron('0 0 1 1 *', { name: 'report' })
+    @LeaderOnly()
+    async render({ signal }: ClusterTick): Promise<void> {
+      seen.push('begun');
+      await new Promise<void>((resolve) => {
+        this.runtime.after(20_000, resolve);
+        signal.addEventListener('abort', () => resolve());
+      });
+      seen.push(signal.aborted ? 'aborted' : 'done');
+    }
+  }
+  await start([Reports], [Sessions]);
+  // The run begins after the leader has decided to move, and before the next report.
+  await replaceMethod('Heirs', 'announce', async (announce, args) => {
+    if (seen.length === 0 && (args[0] as unknown[]).length > 0) {
+      await cluster.node('worker@w1').get(ClusterCrons).run('report');
+      while (seen.length === 0)
+        await new Promise<void>((resolve) => cluster.node('api@a1').get<Runtime>(RUNTIME).after(1, resolve));
+    }
+    return announce(...args);
+  })();
+  isBroken = true;
+  await cluster.eventually('the run has ended', () => seen.length > 1, 200_000);
+  expect(seen).toEqual(['begun', 'done']);
+  await cluster.eventually('the lead has moved', () => cluster.leader?.name !== 'api@a1', 40_000);
+});
+
+it('the method of a deputy calls a leader-only method that the leader has too, and nothing else on its node can', async () => {
+  @Injectable()
+  class Ledger extends Work {
+    @LeaderOnly()
+    book(): string {
+      return `${this.name} ${this.leadership.token}`;
+    }
+
+    @LeaderOnly({ forward: true })
+    async count(): Promise<string> {
+      return this.name;
+    }
+  }
+  @Injectable()
+  class Invoices {
+    constructor(private readonly ledger: Ledger) {}
+
+    @LeaderOnly({ forward: true })
+    async issue(): Promise<string[]> {
+      return [this.ledger.book(), await this.ledger.count()];
+    }
+  }
+  await start([Ledger, Invoices], [Ledger, Tokens]);
+  expect(await cluster.finish(cluster.node('worker@w1').get(Invoices).issue())).toEqual([
+    expect.stringMatching(`^worker@w. ${cluster.leader?.leadership.token}$`),
+    'api@a1',
+  ]);
+  for (const name of WORKERS) expect(() => cluster.node(name).get(Ledger).book()).toThrow(/api@a1 leads/);
 });
 
 it('a listener whose class is renamed in a deploy gets none of the events that the last deputy has handled', async () => {

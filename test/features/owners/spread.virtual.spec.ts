@@ -100,13 +100,38 @@ describe.each(BACKENDS)('the spread on the backend %s', (backend) => {
     expect(world.connects.length - COUNT).toBeLessThanOrEqual(1.7 * COUNT);
   });
 
+  it('leaves the ids that an operator has moved, and moves others instead', async () => {
+    const cluster = await startWorld(backend);
+    await world.open(listNames(9));
+    const moved = listNames(9)
+      .filter((name) => world.ownerOf(name) !== 'a')
+      .slice(0, 3);
+    for (const name of moved) await cluster.finish(cluster.node('b').leadership.moveElection(name, 'a'));
+    await cluster.advance(120_000);
+    expect([world.spread, moved.map((name) => world.ownerOf(name))]).toEqual([
+      [3, 3, 3],
+      ['a', 'a', 'a'],
+    ]);
+  });
+
+  it('leaves an election that is not open where an operator has moved it', async () => {
+    const cluster = await startWorld(backend);
+    for (const { leadership } of cluster.nodes) leadership.election('account:0');
+    await cluster.advance(45_000);
+    const to = world.running.find(({ name }) => name !== world.ownerOf('account:0'))?.name;
+    await cluster.finish(cluster.node('a').leadership.moveElection('account:0', to));
+    await cluster.advance(60_000);
+    expect(world.ownerOf('account:0')).toBe(to);
+  });
+
   it('leaves an election whose job runs, and those that are not open', async () => {
     const cluster = await startWorld(backend, { providers: () => [Accounts, AccountJob] });
     await world.open(listNames(1));
     const owner = world.ownerOf('account:0') ?? '';
+    const placement = cluster.node('a').leadership.placing as unknown as { chooseFirst(): string };
+    jest.spyOn(placement, 'chooseFirst').mockReturnValue(cluster.node(owner).cluster.self.incarnation);
     await world.open(listNames(5, 1));
-    for (const name of listNames(5, 1))
-      await cluster.finish(cluster.node('a').leadership.moveElection(name, owner));
+    expect(Math.max(...world.spread)).toBe(6);
     await cluster.advance(150_000);
     expect(world.spread).toEqual([2, 2, 2]);
     expect(world.connects.filter(({ election }) => election === 'account:0')).toHaveLength(1);

@@ -46,6 +46,20 @@ export interface DeputyView {
   readonly measureAge: (method: string) => number;
   /** Whether some node has the method in an election by name instead. */
   readonly hasMoved: (method: string) => boolean;
+  /** What the node with this incarnation has announced about its method. */
+  readonly describe: (method: string, incarnation: string) => DeclaredMethod;
+}
+
+/** A leader-only method on one node. */
+export interface DeclaredMethod {
+  /** Such as `Billing.closeDay()`. */
+  readonly label: string;
+  /** The base name of the node, if that is known. */
+  readonly kind: string | undefined;
+  /** Stands for the times of a timer or a job, if they are known. */
+  readonly times: string | undefined;
+  /** The other base names whose nodes have all had this method too. */
+  readonly sharers: readonly string[];
 }
 
 /** The answer to a report. */
@@ -58,7 +72,18 @@ export interface DeputyGrant {
   readonly needsTerm: boolean;
 }
 
-/** Whether a deploy may have made one method of the other: only the class or only the name differs. */
+/**
+ * Whether a deploy may have made one method of the other. Names such as `handleCron` are common, so that also needs the same times, and one
+ * kind of process that has had both.
+ */
+export function mayBeRenamed(one: DeclaredMethod, other: DeclaredMethod): boolean {
+  if (!looksRenamed(one.label, other.label)) return false;
+  if (one.times !== undefined && other.times !== undefined && one.times !== other.times) return false;
+  if (one.kind === undefined || other.kind === undefined || one.kind === other.kind) return true;
+  return one.sharers.includes(other.kind) || other.sharers.includes(one.kind);
+}
+
+/** Whether only the class or only the name differs. */
 export function looksRenamed(one: string, other: string): boolean {
   const dot = one.indexOf('.');
   return other.startsWith(one.slice(0, dot + 1)) || other.endsWith(one.slice(dot));
@@ -128,24 +153,30 @@ export class Deputies {
   }
 
   /** Whether the leader has got a method that must not run beside one of a deputy, as from a module that loads late. */
-  hasConflict({ methods }: MethodHolder): boolean {
+  hasConflict({ methods, incarnation }: MethodHolder, describe: DeputyView['describe']): boolean {
     return [...this.leases].some(
       ([method, { deputy }]) =>
         methods.has(method) ||
-        [...methods].some((own) => !deputy.methods.has(own) && looksRenamed(method, own)),
+        [...methods].some(
+          (own) =>
+            !deputy.methods.has(own) &&
+            mayBeRenamed(describe(method, deputy.incarnation), describe(own, incarnation)),
+        ),
     );
   }
 
   /** Each method that runs on a node without this one, and that this node lacks, may be its predecessor or its successor. */
-  private mayRun(method: string, node: MethodHolder, { leader, measureAge, hasMoved }: DeputyView): boolean {
+  private mayRun(method: string, node: MethodHolder, view: DeputyView): boolean {
+    const { leader, measureAge, hasMoved, describe } = view;
     if (!node.methods.has(method) || leader.methods.has(method) || hasMoved(method)) return false;
     // A leader with only a part of the methods of this node yields to it (L13).
     if ([...leader.methods].every((each) => node.methods.has(each))) return false;
     const running = [...Array.from(leader.methods, (each) => [each, leader] as const), ...this.list()];
     return running.every(([other, runner]) => {
       if (node.methods.has(other) || runner.methods.has(method)) return true;
+      if (mayBeRenamed(describe(method, node.incarnation), describe(other, runner.incarnation))) return false;
       const apartMs = runner.kind === node.kind ? APART_MS.sameKind : APART_MS.otherKind;
-      return !looksRenamed(method, other) && Math.min(measureAge(method), measureAge(other)) >= apartMs;
+      return Math.min(measureAge(method), measureAge(other)) >= apartMs;
     });
   }
 }

@@ -187,7 +187,9 @@ export class ClusterTestingModule {
         .filter((address) => this.network.at(address) !== undefined);
     const size =
       typeof this.options.nodes === 'number' ? this.options.nodes : (this.options.nodes?.length ?? 3);
-    const disk = this.options.disks ? new MemoryDisk(this.time?.runtime ?? NODE_RUNTIME) : undefined;
+    // A disk takes no time, like a message, so a test can await a write while the clocks stand still.
+    const { soon } = this.time?.runtime ?? NODE_RUNTIME;
+    const disk = this.options.disks ? new MemoryDisk({ after: (_ms, act) => soon(act) }) : undefined;
     const decided: ClusterOptions = this.testEngine?.optionsFor(name, options) ?? {
       size,
       ...forTests({ ...options, ...(this.time && { runtime: this.time.runtime }) }),

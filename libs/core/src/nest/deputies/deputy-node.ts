@@ -108,6 +108,15 @@ export class DeputyNode implements Deputation {
     return owner instanceof DeputyLeadership && (isInsideWork(owner) || owner.hasLease) ? owner : undefined;
   }
 
+  findCaller(label: string): Leadership | undefined {
+    const caller = this.leadership.hasLease ? undefined : this.findCurrent();
+    if (caller === undefined) return undefined;
+    const deputy = this.find(label);
+    if (deputy !== undefined) return deputy.hasLease ? undefined : caller;
+    // A method that runs nowhere may be the new name of one that does.
+    return this.offers.listMethods(this.bound?.incarnation ?? '').includes(label) ? caller : undefined;
+  }
+
   listDeputies(): string[] {
     const [{ known, offers }, data] = [this, this.node.running?.data];
     if (known === undefined || known.token !== this.leadership.leader?.token || !data?.isMember) return [];
@@ -167,6 +176,10 @@ export class DeputyNode implements Deputation {
     return leader === null || isLastLeader ? [] : this.offers.methodsMissingOn(leader.incarnation);
   }
 
+  private get isRunningJob(): boolean {
+    return [...this.posts.values()].some(({ deputy }) => deputy.isRunningJob);
+  }
+
   private listLabels(type: DeputyLease['state']['type']): string[] {
     return [...this.posts].flatMap(([label, { lease }]) => (lease.state.type === type ? label : []));
   }
@@ -192,7 +205,7 @@ export class DeputyNode implements Deputation {
       kind: this.appointments.kind,
       token: leader.token,
       serial: ++this.serial,
-      hasJobRun: [...posts.values()].some(({ deputy }) => deputy.isRunningJob),
+      hasJobRun: this.isRunningJob,
       times: this.ages.merge([]),
       wanted,
       held: held.filter((label) => posts.get(label)?.lease.state.type === 'held'),
@@ -227,7 +240,7 @@ export class DeputyNode implements Deputation {
   private takeAnswer(
     { token }: LeaderView,
     { wanted, held }: DeputyRequest,
-    { granted, leaseMs, isEnding, deputies, times }: DeputyAnswer,
+    { granted, leaseMs, isEnding, isDismissing, deputies, times }: DeputyAnswer,
     sent: ReturnType<Runtime['clocks']>,
   ): void {
     const own = new Set(this.offers.listOwnMethods());
@@ -246,7 +259,8 @@ export class DeputyNode implements Deputation {
       if (granted.includes(label) && (isHeld || (mayBegin && wanted.includes(label))))
         lease.grant(token, sent, leaseMs);
       if (isHeld && (isEnding || (held.includes(label) && !granted.includes(label))))
-        void this.resign(deputy);
+        void this.resign(deputy, () => true);
+      else if (isHeld && isDismissing) void this.resign(deputy, () => !this.isRunningJob);
     }
     this.held = undefined;
     for (const event of events) this.emit(event);
@@ -258,10 +272,12 @@ export class DeputyNode implements Deputation {
     this.leadership.deputyEvents.next(event);
   }
 
-  private async resign(deputy: NodeLeadership): Promise<void> {
+  /** `isDue` is asked again after the calls, during which a run may begin. */
+  private async resign(deputy: NodeLeadership, isDue: () => boolean): Promise<void> {
+    if (!isDue()) return;
     const { token } = deputy;
     await deputy.finishCalls(Infinity);
-    if (deputy.holds(token)) deputy.resign('the term of the leader ends');
+    if (deputy.holds(token) && isDue()) deputy.resign('the term of the leader ends');
     deputy.resumeCalls();
   }
 

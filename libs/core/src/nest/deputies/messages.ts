@@ -26,6 +26,8 @@ export interface DeputyAnswer {
   readonly leaseMs: number;
   /** The leader waits for the deputy to end its work. */
   readonly isEnding: boolean;
+  /** The leader wants to step down, so the deputy should end its work unless it runs a job. */
+  readonly isDismissing: boolean;
   readonly deputies: readonly (readonly [label: string, name: string, incarnation: string])[];
   readonly times: MethodTimes;
 }

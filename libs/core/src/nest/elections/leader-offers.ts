@@ -1,16 +1,18 @@
 /** What each node can do as a leader: its elections by name, and its leader-only methods. */
 import { Inject, Injectable } from '@nestjs/common';
-import { looksRenamed, type NodeInfo } from '@nest-cluster/protocol';
+import { looksRenamed, type NodeInfo, hashText, mayBeRenamed, type DeclaredMethod } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
 import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
-import type { Runtime } from '../../ports/runtime.js';
+import type { Runtime, Cancel } from '../../ports/runtime.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { electionNameOf, hasSubscription, isLeaderOnly, namerOf } from '../leadership/leader-only.rules.js';
 import { classNameOf, methodsOf, prototypeOf } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
-import { RUNTIME } from '../tokens.js';
+import { RUNTIME, RESOLVED_OPTIONS } from '../tokens.js';
 import { isNestTimer } from '../host/handler-metadata.js';
+import { kindOfNode } from '../options/node-address.js';
+import type { ResolvedOptions } from '../options/resolve-options.js';
 
 /** The entry which says that a node announces its offers. A node of 0.9.0 needs the value true in it. */
 const KNOWN = '';
@@ -20,6 +22,16 @@ const ELECTION = 'election:';
 const DEPUTY = 'deputy:';
 /** That method has kept failing there. */
 const FAILED = 'failed:';
+/** The `CLUSTER_NODE_BASENAME` of a node with methods. It is empty if the node has none. */
+const BASE = 'base:';
+/** A method, and a hash of its times. */
+const TIMES = 'times:';
+/** A method, and another kind of nodes that all had it while this node was up. */
+const SHARED = 'shared:';
+/** The offers of all nodes have arrived after this time, in milliseconds. */
+const SETTLE_MS = 2_000;
+/** A node notes at most so many other kinds, because each process may have a base name of its own. */
+const SHARERS_MAX = 16;
 
 export interface Offerer {
   readonly node: NodeInfo;
@@ -27,6 +39,8 @@ export interface Offerer {
   readonly metAt: number;
   /** False until the turn has ended in which its first entries arrived. */
   isCopied: boolean;
+  /** Its base name. Undefined for a node without methods, and for one of 0.9.0. */
+  kind?: string;
   readonly keys: Set<string>;
 }
 
@@ -45,17 +59,22 @@ export class LeaderOffers {
   private readonly methods = new Map<string | undefined, Set<string>>();
   private readonly byNode = new Map<string, Offerer>();
   private readonly space: EphemeralSpace;
+  private readonly sharers = new Set<string>();
+  private settling: Cancel | undefined;
 
   constructor(
     @Inject(EphemeralEntries) entries: EphemeralEntries,
     @Inject(HandlerExplorer) explorer: HandlerExplorer,
-    @Inject(LocalNode) node: LocalNode,
+    @Inject(LocalNode) private readonly node: LocalNode,
+    @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     this.space = entries.space('leader', {
       written: ({ node, key }) => {
         const offerer = this.byNode.get(node.incarnation) ?? this.meet(node);
         offerer.keys.add(key);
+        if (key.startsWith(BASE)) offerer.kind = kindOfNode(node.name, key.slice(BASE.length) || undefined);
+        if (key.startsWith(BASE) || key.startsWith(METHOD)) this.noteSharersLater();
         this.changes.next();
       },
       deleted: ({ node: { incarnation }, key }) => {
@@ -65,7 +84,10 @@ export class LeaderOffers {
       },
     });
     explorer.inspect({ instance: (instance) => this.offerMethods(instance) });
-    node.register('leader offers', { bound: () => this.offer(KNOWN) });
+    node.register('leader offers', {
+      bound: () => this.offer(KNOWN),
+      release: () => (this.settling = void this.settling?.()),
+    });
   }
 
   /** `joinsOpen` says whether a node is a candidate because the election is open. */
@@ -85,16 +107,31 @@ export class LeaderOffers {
    * What a deploy may have made of this method, if the other node lacks it. Those are its methods that this node lacks, and that differ
    * only in the class, the name or the election.
    */
-  listRenames({ keys }: Offerer, label: string, election: string | undefined): OfferedMethod[] {
+  listRenames({ keys, node }: Offerer, label: string, election: string | undefined): OfferedMethod[] {
     if (keys.has(`${METHOD}${label}${suffixOf(election)}`)) return [];
     const isOwn = (key: string): boolean => this.methods.values().some((each) => each.has(key));
     return [...keys]
       .filter((key) => key.startsWith(METHOD) && !isOwn(key))
       .map(methodOfKey)
-      .filter((other) =>
-        other.election === election ? looksRenamed(label, other.label) : other.label === label,
-      );
+      .filter((other) => {
+        if (other.election !== election) return other.label === label;
+        // An election by name has no deputies, so only one of the two runs.
+        if (election !== undefined) return looksRenamed(label, other.label);
+        return this.mayReplace(label, other.label, node.incarnation);
+      });
   }
+
+  /** Whether this node's method and that of the other node may be one method under two names (L24). */
+  mayReplace(own: string, other: string, incarnation: string): boolean {
+    return mayBeRenamed(this.describeMethod(own, this.self), this.describeMethod(other, incarnation));
+  }
+
+  readonly describeMethod = (label: string, incarnation: string): DeclaredMethod => {
+    const offerer = this.byNode.get(incarnation);
+    const times = listDetails(offerer, TIMES, label).sort().join();
+    const sharers = [...this.byNode.values()].flatMap((each) => listDetails(each, SHARED, label));
+    return { label, kind: offerer?.kind, times: times || undefined, sharers };
+  };
 
   offerElection(election: string): void {
     this.offer(ELECTION + election);
@@ -104,7 +141,10 @@ export class LeaderOffers {
     void attempt('announce that it has left an election', () => this.space.delete(ELECTION + election));
   }
 
-  offerMethod(label: string, election: string | undefined): void {
+  /** `times`: the expression or the interval of a timer or a job. */
+  offerMethod(label: string, election: string | undefined, times?: string): void {
+    if (this.methods.size === 0) this.offer(BASE + (this.options.declaredBase ?? ''));
+    if (times !== undefined && election === undefined) this.offer(`${TIMES}${label}\n${hashText(times)}`);
     const key = `${METHOD}${label}${suffixOf(election)}`;
     this.methods.getOrInsert(election, new Set()).add(key);
     this.offer(key);
@@ -165,9 +205,9 @@ export class LeaderOffers {
   }
 
   /** Whether the two methods belong to different kinds of processes, so that neither has replaced the other (L24). */
-  runsApart(one: string, other: string): boolean {
+  runsApart(one: string, other: string, incarnation: string): boolean {
     const isDeputy = ({ keys }: Offerer): boolean => keys.has(DEPUTY + one) || keys.has(DEPUTY + other);
-    return !looksRenamed(one, other) && this.byNode.values().some(isDeputy);
+    return this.byNode.values().some(isDeputy) && !this.mayReplace(one, other, incarnation);
   }
 
   countMethods(incarnation: string, election: string | undefined): number {
@@ -190,6 +230,34 @@ export class LeaderOffers {
       (other) =>
         this.isCandidate(other.node.incarnation, election) && this.countFurtherMethods(other, election) < 0,
     );
+  }
+
+  private get self(): string {
+    return this.node.running?.plane.view().self.incarnation ?? '';
+  }
+
+  private noteSharersLater(): void {
+    if (this.settling || new Set([...this.byNode.values()].flatMap(({ kind }) => kind ?? [])).size < 2)
+      return;
+    this.settling = this.runtime.background(SETTLE_MS, () => {
+      this.settling = undefined;
+      this.noteSharers();
+    });
+  }
+
+  /** A deploy may rename a shared method in one kind first. The nodes with the old name then still know that this kind had it. */
+  private noteSharers(): void {
+    const own = this.byNode.get(this.self);
+    for (const [kind, nodes] of Map.groupBy(this.byNode.values(), (each) => each.kind)) {
+      if (own === undefined || kind === undefined || kind === own.kind) continue;
+      if (!this.sharers.has(kind) && this.sharers.size >= SHARERS_MAX) continue;
+      for (const label of this.listOwnMethods()) {
+        const key = `${SHARED}${label}\n${kind}`;
+        if (own.keys.has(key) || !nodes.every(({ keys }) => keys.has(METHOD + label))) continue;
+        this.sharers.add(kind);
+        this.offer(key);
+      }
+    }
   }
 
   private meet(node: NodeInfo): Offerer {
@@ -219,6 +287,13 @@ export class LeaderOffers {
 function listMainLabels(keys: Iterable<string>): string[] {
   return [...keys].flatMap((key) =>
     key.startsWith(METHOD) && !key.includes('\n') ? key.slice(METHOD.length) : [],
+  );
+}
+
+function listDetails(offerer: Offerer | undefined, type: string, label: string): string[] {
+  const prefix = `${type}${label}\n`;
+  return [...(offerer?.keys ?? [])].flatMap((key) =>
+    key.startsWith(prefix) ? key.slice(prefix.length) : [],
   );
 }
 

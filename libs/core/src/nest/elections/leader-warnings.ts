@@ -76,8 +76,20 @@ export class LeaderWarnings {
     if (missing().length > 0)
       this.warnings.raise(
         'CLUSTER_JOB_BLOCKED',
-        `no node runs ${missing().slice(0, NAMED_MAX).join(', ')}, because the leader ${name} lacks this code, and no candidate has all leader-only methods. Another node runs it once both have existed for ten minutes, unless it looks like a renamed method of the leader. Then name an election: @LeaderOnly('name')`,
+        `no node runs ${missing().slice(0, NAMED_MAX).join(', ')}, because the leader ${name} lacks this code, and no candidate has all leader-only methods. ${this.describeRemedy(missing())}`,
         { about: 'leader-only methods', holds: () => missing().length > 0 },
       );
+  }
+
+  private describeRemedy(missing: readonly string[]): string {
+    const { offers } = this;
+    const [pair] = missing.flatMap((label) =>
+      [...offers.listOfferers()]
+        .flatMap((other) => offers.listRenames(other, label, undefined))
+        .map((rival) => `${label} looks like another name of ${rival.label}`),
+    );
+    return pair === undefined
+      ? 'Another node runs it once both have existed for ten minutes'
+      : `${pair}, so only one of them runs. If it is one, finish the deploy. If not, give each kind of process its own CLUSTER_NODE_BASENAME, or give the method an election: @LeaderOnly('name')`;
   }
 }

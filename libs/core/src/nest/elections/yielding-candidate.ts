@@ -42,10 +42,17 @@ interface Overstay {
   patienceMs: number;
 }
 
+interface LeaderStaff {
+  readonly hasDeputies: boolean;
+  resignBetweenRuns(why: string): void;
+}
+
 @Injectable()
 export class YieldingCandidate {
   /** The elections that have timers of Nest. */
   readonly timed = new Set<NodeLeadership>();
+  /** The deputies of the cluster's leader, whose runs end with its term (L24). */
+  deputies: LeaderStaff | undefined;
   /** Since when the ticks of each have waited for a node with a better clock, in monotonic time. */
   private readonly outvoted = new Map<NodeLeadership, number>();
   private readonly logger = new TextLogger('ClusterLeadership');
@@ -140,7 +147,9 @@ export class YieldingCandidate {
     if (election.hasOwnWork) overstay.workedAt = now;
     // Frequent ticks leave no long pause, so a leader that lacks methods takes any moment without work.
     const quietAt = this.isIdle ? Math.max(overstay.since, overstay.workedAt) : overstay.since;
-    const isQuiet = !election.isWorking && now >= quietAt + overstay.patienceMs;
+    const staff = election === this.leadership && this.deputies?.hasDeputies ? this.deputies : undefined;
+    const isQuiet =
+      !election.isWorking && !(staff && election.hasJobRun) && now >= quietAt + overstay.patienceMs;
     const limitMs = this.isIdle || election.hasJobRun ? WORK_MS : Math.max(CALLS_MS, overstay.patienceMs);
     if (!isQuiet && now < overstay.since + limitMs) return;
     overstay.patienceMs = Math.min(2 * overstay.patienceMs, this.isIdle ? PATIENCE_MAX_MS : WORK_MS);
@@ -154,7 +163,8 @@ export class YieldingCandidate {
         `this node aborts its leader work after an hour, because ${why}; move longer work under a lock, or out of the hooks`,
       );
     else if (election.holdsWork) this.logger.log(`this node steps down, because ${why}`);
-    election.resign(why);
+    if (staff && !election.hasJobRun) staff.resignBetweenRuns(why);
+    else election.resign(why);
   }
 
   /** The reasons of a starting node have ended. */

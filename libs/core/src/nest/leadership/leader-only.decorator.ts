@@ -15,6 +15,7 @@ import { MainLeadership, type TimerCalls } from './main-leadership.js';
 import { LeaderOnlyGuard } from './leader-only.guard.js';
 import { NodeLeadership, type LeaderAttempt } from './node-leadership.js';
 import {
+  findCallingDeputy,
   findLead,
   hasSubscription,
   isTriggered,
@@ -174,7 +175,9 @@ function guard(
   const guarded: Method = function (...given) {
     const namer = forward && namerOf(guarded);
     if (namer) return runAtOwner(this, given, namer);
-    const leadership = findLead(guarded, bindings.get(this), `${prefixOf(this)}${name}()`);
+    const [cluster, label] = [bindings.get(this), `${prefixOf(this)}${name}()`];
+    const leadership =
+      (!forward && findCallingDeputy(guarded, cluster, label)) || findLead(guarded, cluster, label);
     // A forwarded call has a wait of its own, and a skipped one has no caller who waits.
     const mayWait = isAsync && !forward && (otherwiseOf(guarded) ?? defaultOf(guarded)) === 'throw';
     const election = mayWait && leadership instanceof NodeLeadership && leadership.awaitElection();

@@ -129,6 +129,16 @@ export function findLead(
   return (election === leadership ? findDeputy(leadership, label) : undefined) ?? election;
 }
 
+/** The term of the deputy whose work calls a method of the leader (L24). The leader runs the calls of a timer's method itself. */
+export function findCallingDeputy(
+  method: object,
+  leadership: Elected | undefined,
+  label: string,
+): Leadership | undefined {
+  const caller = leadership instanceof Leadership ? leadership.deputation?.findCaller(label) : undefined;
+  return caller && electionNameOf(method) === undefined && !isNestTimer(method) ? caller : undefined;
+}
+
 /** `findLead` for a holder that keeps the result. */
 export function followLead(method: object, leadership: Elected, label: string): NodeLeadership {
   const election = electionOf(method, leadership) ?? leadership;

@@ -144,7 +144,7 @@ export class MainLeadership extends NodeLeadership {
     const leaving = this.findLeaving(name);
     if (leaving?.isClosed) return leaving;
     const election = this.createElection(name);
-    election.isClosed = this.openings?.isClosed(name) ?? false;
+    election.isClosed = this.openings?.refusesEntry(election) ?? false;
     if (election.isClosed) return election;
     this.checkRoom(0);
     this.addElection(election);

@@ -1,5 +1,6 @@
 /** What leadership needs of `nest/owners` and `nest/deputies`. Those need the store and the bus, which come later. */
 import type { NodeLeadership } from './node-leadership.js';
+import type { NamedLeadership } from './named-leadership.js';
 
 export interface Openings {
   open(name: string): Promise<void>;
@@ -8,6 +9,8 @@ export interface Openings {
   find(name: string): Promise<NodeLeadership>;
   /** Whether the election was closed a moment ago. */
   isClosed(name: string): boolean;
+  /** Whether `election(name)` must not enter this election, because it may have been closed. */
+  refusesEntry(election: NamedLeadership): boolean;
 }
 
 export interface Placing {
@@ -27,6 +30,8 @@ export interface Deputation {
   find(label: string): NodeLeadership | undefined;
   /** The term of a deputy to which the current call belongs. */
   findCurrent(): NodeLeadership | undefined;
+  /** That term, if another node runs the method in the same term. A call from a deputy's work is a part of that work. */
+  findCaller(label: string): Leadership | undefined;
   /** The incarnations of the deputies that do not shut down. Only a node whose methods the leader lacks knows them. */
   listDeputies(): string[];
 }

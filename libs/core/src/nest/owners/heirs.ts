@@ -12,6 +12,7 @@ import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';
 import { OwnerOffers } from './owner-offers.js';
+import { Appointments } from '../deputies/appointments.js';
 
 /** Stands for the election of the cluster's leader. No election by name has this name. */
 export const MAIN = '';
@@ -22,32 +23,38 @@ const ANNOUNCE_MS = 2_000;
 /** An heir is forgotten after this time, which outlasts the open calls and the clean-up of the last owner. In milliseconds. */
 const HEIR_MS = 30_000;
 
-/** The heir follows the term with this token. */
-type Bequest = readonly [election: string, heir: string, token: number];
+/** The heir follows the term with this token. `isForced`: an operator has asked for the move. */
+type Bequest = readonly [election: string, heir: string, token: number, isForced: boolean];
 
 export interface PlannedMove extends Move {
   /** For the log. */
   readonly why: string;
-  /** It may break off the run of a job. */
+  /** An operator has asked for it, so it may break off the run of a job, and the election then stays with its heir. */
   readonly isForced?: boolean;
 }
 
 @Injectable()
 export class Heirs {
   private readonly named = new WeakMap<NodeLeadership, { heir: string; token: number; until: number }>();
+  /** The elections that an operator has moved to this node. */
+  private readonly pinned = new WeakSet<Leadership>();
   private readonly moving = new Set<NodeLeadership>();
   private deferral: Cancel | undefined;
 
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OwnerOffers) private readonly offers: OwnerOffers,
+    @Inject(Appointments) private readonly appointments: Appointments,
     @Inject(OWN_BUS) private readonly bus: ClusterBus,
     @Inject(OWN_EVENTS) events: EventDispatcher,
     @Inject(RUNTIME) private readonly runtime: Runtime,
   ) {
     bus.handle(TOPIC, ({ body }) => {
-      for (const [name, heir, token] of body as readonly Bequest[])
-        this.noteHeir(this.findElection(name), heir, token);
+      for (const [name, heir, token, isForced] of body as readonly Bequest[]) {
+        const election = this.findElection(name);
+        this.noteHeir(election, heir, token);
+        if (election) this.pinned[isForced && heir === offers.self ? 'add' : 'delete'](election);
+      }
     });
     events.subscribe('leaderChanged', () => this.deferral && this.reviewDeferral(), 'the heir of the leader');
   }
@@ -75,15 +82,21 @@ export class Heirs {
     return this.bus.handlersOf(TOPIC);
   }
 
+  isPinned(name: string): boolean {
+    const election = this.findElection(name);
+    return election !== undefined && this.pinned.has(election);
+  }
+
   isMoving(election: NodeLeadership): boolean {
     return this.moving.has(election);
   }
 
-  async announce(moves: readonly Move[], timeoutMs = ANNOUNCE_MS): Promise<void> {
-    const bequests = moves.map(({ election, heir }): Bequest => [
+  async announce(moves: readonly Omit<PlannedMove, 'why'>[], timeoutMs = ANNOUNCE_MS): Promise<void> {
+    const bequests = moves.map(({ election, heir, isForced = false }): Bequest => [
       election,
       heir,
       this.findElection(election)?.lastToken ?? 0,
+      isForced,
     ]);
     if (bequests.length === 0 || timeoutMs < 1) return;
     // A node that does not hear of the heir may only take the election itself.
@@ -106,8 +119,11 @@ export class Heirs {
       due.map(async ({ move, election, token }) => {
         // A run or another term may begin during each wait.
         const isDue = (): boolean => election.holds(token) && (move.isForced === true || !election.hasJobRun);
-        if (isDue()) await election.finishCalls(Infinity);
-        if (isDue()) election.resign(move.why);
+        const stepDown = async (): Promise<void> => {
+          if (isDue()) await election.finishCalls(Infinity);
+          if (isDue()) election.resign(move.why);
+        };
+        await (move.election === MAIN && isDue() ? this.appointments.dismissDeputies(stepDown) : stepDown());
         election.resumeCalls();
         this.moving.delete(election);
       }),

@@ -20,12 +20,17 @@ import { FormerOwners } from './former-owners.js';
 import { OpenedEntries } from './opened-entries.js';
 import { isOpen, readOpening, type Opening } from './opening.js';
 import { Placement } from './placement.js';
+import type { NamedLeadership } from '../leadership/named-leadership.js';
+import { CloseWaits, type CloseWait } from './close-waits.js';
+import { ClosedPatterns } from './closed-patterns.js';
 
 const CLOSE_TOPIC = 'nest-cluster:close';
 /** Longest wait for the owner, which may first finish its calls and then clean up. In milliseconds. */
 const CLOSE_MS = 30_000;
 
-type Closing = readonly [name: string, id: string];
+interface Closing extends CloseWait {
+  readonly name: string;
+}
 
 @Injectable()
 export class OpenElections implements Openings {
@@ -34,6 +39,7 @@ export class OpenElections implements Openings {
   private readonly order: CallOrder;
   /** The calls that are under way, by name. They count for the limit. */
   private readonly opening = new Map<string, number>();
+  private readonly waits: CloseWaits;
 
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
@@ -42,6 +48,7 @@ export class OpenElections implements Openings {
     @Inject(OpenedEntries) private readonly entries: OpenedEntries,
     @Inject(Placement) private readonly placement: Placement,
     @Inject(FormerOwners) private readonly former: FormerOwners,
+    @Inject(ClosedPatterns) private readonly patterns: ClosedPatterns,
     @Inject(LocalNode) private readonly node: LocalNode,
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
     @Inject(RUNTIME) private readonly runtime: Runtime,
@@ -49,9 +56,11 @@ export class OpenElections implements Openings {
     leadership.register({ openings: this });
     this.storage = new StorageCheck(options, runtime);
     this.order = new CallOrder(options.store, runtime);
-    const answer = async ([name, id]: Closing): Promise<void> => {
-      entries.end(name, id);
-      await leadership.awaitDeparture(name);
+    this.waits = new CloseWaits(CLOSE_MS, runtime);
+    const answer = async (closing: Closing): Promise<void> => {
+      this.waits.noteWait(closing);
+      entries.end(closing.name, closing.id);
+      await leadership.awaitDeparture(closing.name);
     };
     bus.handle(CLOSE_TOPIC, ({ body }) => answer(body as Closing), {
       concurrency: 2 * leadership.electionsMax,
@@ -60,6 +69,10 @@ export class OpenElections implements Openings {
 
   isClosed(name: string): boolean {
     return this.entries.isClosed(name);
+  }
+
+  refusesEntry(election: NamedLeadership): boolean {
+    return this.entries.refusesEntry(election);
   }
 
   open(name: string): Promise<void> {
@@ -107,8 +120,14 @@ export class OpenElections implements Openings {
     if (closed === undefined) return;
     const owner = election?.leader?.name ?? ownerBefore;
     this.entries.end(name, closed.id);
+    await this.patterns.markPattern(name);
     // The owner waits for this work, which would thus wait for itself.
-    if (election === undefined || !isInsideWork(election)) await this.awaitOwner([name, closed.id], owner);
+    if (election !== undefined && isInsideWork(election)) return;
+    const callers = this.leadership
+      .listHeld()
+      .flatMap((each) => (isInsideWork(each) && each.openingId) || []);
+    const closing = { name, id: closed.id, callers };
+    await this.waits.awaitUnlessRing(closing, () => this.awaitOwner(closing, owner));
   }
 
   async find(name: string): Promise<NodeLeadership> {
@@ -139,7 +158,8 @@ export class OpenElections implements Openings {
         stored = changed ?? readOpening(value);
         return changed;
       },
-      ({ isClosed }) => (isClosed ? this.former.rememberedMs : 0),
+      ({ isClosed }) =>
+        isClosed && this.patterns.findPattern(name) !== undefined ? this.former.rememberedMs : 0,
     );
     return stored;
   }
@@ -160,7 +180,7 @@ export class OpenElections implements Openings {
     if (late !== undefined)
       throw new ClusterError(
         'CLUSTER_CALL_TIMEOUT',
-        `the election ${closing[0]} is closed, but ${late.node} has not confirmed within ${CLOSE_MS} ms that its work has ended. Make the work end on its signal`,
+        `the election ${closing.name} is closed, but ${late.node} has not confirmed within ${CLOSE_MS} ms that its work has ended. Make the work end on its signal`,
       );
     const hasOwnerAnswered = owner === undefined || answers.some(({ node }) => node === owner);
     // An owner that is cut off stops when its lease ends.

@@ -4,7 +4,7 @@
  *
  *   the entry is                 this node has not entered   it has entered by itself   it has entered for this opening   for another one
  *   open                         enters                      counts it as open                                            ends it, and enters
- *   closed, or missing                                                                  ends it                           ends it
+ *   closed, or missing                                       ends it if it is closed    ends it                           ends it
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { OpenRole } from '@nest-cluster/protocol';
@@ -16,6 +16,7 @@ import { LocalNode } from '../node/local-node.js';
 import type { ClusterStore } from '../store/cluster-store.js';
 import { OPENING_PREFIX } from '../store/own-entries.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, OWN_STORE } from '../tokens.js';
+import { ClosedPatterns } from './closed-patterns.js';
 import { FormerOwners } from './former-owners.js';
 import { Heirs } from './heirs.js';
 import { isOpen, readOpening, type Opening } from './opening.js';
@@ -24,17 +25,22 @@ import { Placement } from './placement.js';
 
 /** Nodes that open elections at the same time may pass the limit together. Each follows up to this multiple of it. */
 const LIMIT_FACTOR = 2;
+/** A term that waits for the store asks again after this time, in milliseconds. */
+const STORE_WAIT_MS = 5_000;
 
 @Injectable()
 export class OpenedEntries {
   /** The elections of whose close this node has heard before its copy of the store. */
   private readonly closedEarly = new Set<string>();
+  /** The elections that this node has entered by itself, and has compared with its copy of the store. */
+  private readonly checked = new WeakSet<NamedLeadership>();
 
   constructor(
     @Inject(OWN_LEADERSHIP) private readonly leadership: MainLeadership,
     @Inject(OWN_STORE) private readonly store: ClusterStore,
     @Inject(OwnerOffers) private readonly offers: OwnerOffers,
     @Inject(FormerOwners) private readonly former: FormerOwners,
+    @Inject(ClosedPatterns) private readonly patterns: ClosedPatterns,
     @Inject(Heirs) private readonly heirs: Heirs,
     @Inject(Placement) private readonly placement: Placement,
     @Inject(LocalNode) private readonly node: LocalNode,
@@ -66,12 +72,28 @@ export class OpenedEntries {
     return this.closedEarly.has(name) || this.peek(name)?.isClosed === true;
   }
 
+  /** An election that a decorator names is never closed. Without the store, the answer is false, and the first term waits for it. */
+  refusesEntry(election: NamedLeadership): boolean {
+    const name = election.election;
+    if (this.leadership.declared.has(name)) return false;
+    if (this.isClosed(name)) return true;
+    if (!this.store.ready) {
+      this.checkEntry(election);
+      return false;
+    }
+    this.checked.add(election);
+    const pattern = isOpen(this.peek(name)) ? undefined : this.patterns.findPattern(name);
+    if (pattern !== undefined) this.patterns.explainRefusal(name, pattern);
+    return pattern !== undefined;
+  }
+
   /** `isLive`: the entry has changed a moment ago. */
   review(name: string, isLive = false): void {
     if (!this.store.ready || !['member', 'draining', 'drained'].includes(this.node.state)) return;
     const { entered, electionsMax } = this.leadership;
     this.closedEarly.delete(name);
     const [opening, known] = [this.peek(name), entered.get(name)];
+    if (known !== undefined) this.checkEntry(known);
     if (known?.openingId !== undefined && (!isOpen(opening) || opening.id !== known.openingId)) {
       if (opening === undefined) this.former.noteUnknownEnd();
       this.end(name, known.openingId);
@@ -91,8 +113,28 @@ export class OpenedEntries {
     if (this.leadership.declared.has(name)) return election.forgetOpening();
     const copied = this.peek(name);
     if (isOpen(copied) && copied.id === id) this.closedEarly.add(name);
+    this.leave(election);
+  }
+
+  private leave(election: NamedLeadership): void {
     election.isClosed = true;
-    this.leadership.removeElection(name);
+    this.leadership.removeElection(election.election);
+  }
+
+  /** Ends an election that this node has entered by itself if it is closed, or if it would have been refused with the store. */
+  private checkEntry(election: NamedLeadership): void {
+    const name = election.election;
+    if (election.openingId !== undefined || election.isClosed || this.leadership.declared.has(name)) return;
+    if (this.checked.has(election) && !this.isClosed(name)) return;
+    if (this.store.ready) {
+      election.confirm = undefined;
+      if (this.refusesEntry(election)) this.leave(election);
+    } else if (this.offers.hasOwnPattern(name))
+      election.confirm ??= async () => {
+        await this.store.whenReady(STORE_WAIT_MS);
+        if (this.leadership.entered.get(name) === election) this.checkEntry(election);
+        return !election.isClosed;
+      };
   }
 
   private prepare(): void {
@@ -101,6 +143,8 @@ export class OpenedEntries {
   }
 
   private reviewAll(): void {
+    this.patterns.forgetMarks();
+    for (const election of this.leadership.entered.values()) this.checkEntry(election);
     if (!this.store.ready) return;
     const stored = Array.from(this.store.internals.keySpace.entries(OPENING_PREFIX), ([key]) => key)
       .filter((key) => key.startsWith(OPENING_PREFIX))

@@ -11,7 +11,7 @@ export interface Opening {
    * and may have missed one.
    */
   readonly news?: 'watched' | 'unwatched';
-  /** The election is closed. This entry stays while its last leader may still lead. */
+  /** The election is closed. This entry stays while its last leader may still lead, and for good if its pattern has no such entry yet. */
   readonly isClosed?: true;
 }
 

@@ -109,6 +109,7 @@ export class Placement implements Placing {
   }
 
   isPlaced(name: string): boolean {
+    if (this.heirs.isPinned(name)) return true;
     const isOpen = this.leadership.entered.get(name)?.openingId !== undefined;
     return (isOpen && this.offers.hasOwnPattern(name)) || this.offers.listOfferers('failed', name).size > 0;
   }
@@ -235,6 +236,7 @@ export class Placement implements Placing {
     // An even spread is worth neither the restart of a run (C14) nor a method (L13).
     const mustStay =
       election.hasJobRun ||
+      this.heirs.isPinned(name) ||
       this.failing.isTroubled(name) ||
       (this.leadership.declared.has(name) && this.methods.hasPoorerCandidate(name));
     const busyWith = mustStay ? 'work' : election.isWorking ? 'calls' : undefined;

@@ -77,7 +77,7 @@ export class DoneTicks {
   private listFormerKeys(): string[] {
     const [{ jobs, records, placement, offers }, { election, label }] = [this.parts, this.timer];
     const isOfOtherKind = (key: string): boolean =>
-      placement.offersOf(key).some((other) => offers.runsApart(label, other.label));
+      placement.offersOf(key).some((other) => offers.runsApart(label, other.label, other.node.incarnation));
     const isOfElection = (key: string): boolean =>
       election instanceof NamedLeadership ? key.endsWith(`@${election.election}`) : !key.includes('@');
     return [...records.methods()].filter(

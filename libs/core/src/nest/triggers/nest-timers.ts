@@ -269,7 +269,10 @@ export class NestTimers {
 
   private offer(timer: NestTimer): void {
     this.findElection(timer);
-    this.offers.offerMethod(timer.target.label, electionNameOf(timer.target.method));
+    const { label, method } = timer.target;
+    const declared = timer.options['cronTime'] ?? timer.options['timeout'];
+    const times = typeof declared === 'string' || typeof declared === 'number' ? `${declared}` : undefined;
+    this.offers.offerMethod(label, electionNameOf(method), times);
   }
 
   private record(timer: NestTimer, rest: Omit<Timer, 'name' | 'label' | 'election'>): void {

@@ -58,8 +58,8 @@ export class Tasks {
       // With a wildcard, the application opens or enters its elections as it needs them.
       const election = pattern?.includes('*') === false ? pattern : undefined;
       if (election !== undefined) {
-        leadership.election?.(election);
         this.own.declared.add(election);
+        leadership.election?.(election);
       } else if (pattern !== undefined) opened.addHandler(pattern, label);
       if (election !== undefined || type === 'leadershipAcquired') offers.offerMethod(label, election);
       if (type === 'leadershipAcquired') this.starters.add(label);

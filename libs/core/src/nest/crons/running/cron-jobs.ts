@@ -65,7 +65,8 @@ export class CronJobs {
     this.quarantine = new Quarantine(runtime, () => this.wakeSchedulers());
     explorer.register('cron', ({ settingsOf }, label, handle, { instance, method }) => {
       const settings = settingsOf(instance);
-      if (isLeaderOnly(method) && !settings.isDisabled) offers.offerMethod(label, electionNameOf(method));
+      if (isLeaderOnly(method) && !settings.isDisabled)
+        offers.offerMethod(label, electionNameOf(method), settings.timing?.expression);
       const source = settings.isNamed
         ? undefined
         : hash('sha1', Function.prototype.toString.call(method)).slice(0, SOURCE_CHARS);
