@@ -25,7 +25,7 @@ describe.each(BACKENDS)('on the backend %s', (backend) => {
       await closeLongAgo([ONE]);
       const elections = cluster.nodes.map(({ leadership }) => leadership.election(ONE));
       await cluster.advance(15_000);
-      expect(world.connects).toEqual([]);
+      expect(world.connects).toHaveLength(0);
       await expect(elections[0]?.runAsLeader(() => 1)).rejects.toThrow(/is closed/);
       expect(world.log).toContainEqual(expect.stringMatching(/account:1 is not open.*openElection\(\)/));
       await world.open([ONE]);
@@ -54,7 +54,7 @@ describe.each(BACKENDS)('on the backend %s', (backend) => {
       isEager = true;
       await cluster.restart();
       await cluster.advance(15_000);
-      expect(world.connects).toEqual([]);
+      expect(world.connects).toHaveLength(0);
     },
     { 'an early entry is not checked': replaceMethod('OpenedEntries', 'checkEntry', () => undefined) },
   );
