@@ -86,7 +86,10 @@ export class LeaderOffers {
     explorer.inspect({ instance: (instance) => this.offerMethods(instance) });
     node.register('leader offers', {
       bound: () => this.offer(KNOWN),
-      release: () => (this.settling = void this.settling?.()),
+      release: () => {
+        this.settling?.();
+        this.settling = undefined;
+      },
     });
   }
 
