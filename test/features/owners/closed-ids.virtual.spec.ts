@@ -81,7 +81,7 @@ describe.each(BACKENDS)('on the backend %s', (backend) => {
     await cluster.advance(15_000);
     expect([led.includes('feed'), world.ownerOf('account:admin') !== undefined]).toEqual([true, true]);
     const keys = Array.from(
-      cluster.node('a').store.keySpace.entries('nest-cluster:election:'),
+      cluster.node('a').store.internals.keySpace.entries('nest-cluster:election:'),
       ([key]) => key,
     );
     expect(keys.sort()).toEqual(['account:*', FIRST].map((name) => `nest-cluster:election:${name}`));

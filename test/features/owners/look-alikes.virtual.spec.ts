@@ -4,6 +4,7 @@ import { Cron, ScheduleModule } from '@nestjs/schedule';
 import { LeaderOnly, OnStoreWritten, StoreWrittenEvent } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { checkRule, replaceMethod } from '../store/rules.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 const MINUTE = 60_000;
 
@@ -58,7 +59,7 @@ async function start(code: Record<string, Provider[]>): Promise<void> {
 
 async function letFirstLead(): Promise<void> {
   const [first] = cluster.nodes;
-  for (const node of cluster.nodes) node.leadership.deferToOthers(node !== first, 'heir');
+  for (const node of cluster.nodes) unwrapLeadership(node.leadership).deferToOthers(node !== first, 'heir');
   while (cluster.leader !== first) {
     cluster.leader?.leadership.stepDown();
     await cluster.advance(3_000);
@@ -81,8 +82,8 @@ it('both run within a minute if the base names differ, and each gets all ticks t
   expect(await listRunning(50_000)).toEqual(['Dunning', 'Purge']);
   await cluster.advance(10_000 - (cluster.now % 10_000) - 10);
   seen = [];
-  cluster.node('api@a').leadership.deferToOthers(true, 'heir');
-  cluster.node('worker@w').leadership.deferToOthers(false, 'heir');
+  unwrapLeadership(cluster.node('api@a').leadership).deferToOthers(true, 'heir');
+  unwrapLeadership(cluster.node('worker@w').leadership).deferToOthers(false, 'heir');
   cluster.leader?.leadership.stepDown();
   await cluster.advance(25_000);
   expect(seen.toSorted().join()).toBe('Dunning,Dunning,Dunning,Purge,Purge,Purge');

@@ -3,6 +3,7 @@ import { Injectable } from '@nestjs/common';
 import { Cluster, ClusterCron, ClusterCrons, LeaderOnly, OnLeadershipAcquired } from '@nest-cluster/core';
 import { checkRule, outcomeOf, replaceMethod } from '../store/rules.fixture.js';
 import { Accounts, BACKENDS, listNames, startWorld, world } from './accounts.fixture.js';
+import { unwrapLeadership } from '@nest-cluster/core/internal';
 
 const COUNT = 60;
 
@@ -128,7 +129,9 @@ describe.each(BACKENDS)('the spread on the backend %s', (backend) => {
     const cluster = await startWorld(backend, { providers: () => [Accounts, AccountJob] });
     await world.open(listNames(1));
     const owner = world.ownerOf('account:0') ?? '';
-    const placement = cluster.node('a').leadership.placing as unknown as { chooseFirst(): string };
+    const placement = unwrapLeadership(cluster.node('a').leadership).placing as unknown as {
+      chooseFirst(): string;
+    };
     jest.spyOn(placement, 'chooseFirst').mockReturnValue(cluster.node(owner).cluster.self.incarnation);
     await world.open(listNames(5, 1));
     expect(Math.max(...world.spread)).toBe(6);

@@ -3,7 +3,18 @@
  * These registers get new revisions above those of both, so the loser's locks cannot be renewed, and end with their time to live.
  */
 import type { Incarnation } from '../node.js';
-import { BAR_VALUE, barOf, COMMIT_MARK, ELECTIONS_BAR, isBar, isElection, isLock, measureSessions, ROSTER, isRenewable } from './keys.js';
+import {
+  BAR_VALUE,
+  barOf,
+  COMMIT_MARK,
+  ELECTIONS_BAR,
+  isBar,
+  isElection,
+  isLock,
+  measureSessions,
+  ROSTER,
+  isRenewable,
+} from './keys.js';
 import { differByRestarts, isForgotten, joined, outranks, seenUntil, type Side } from './lineage.js';
 import type { RegisterOptions } from './machine.js';
 import type { Conflict } from './message.js';

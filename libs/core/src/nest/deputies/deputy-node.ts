@@ -108,7 +108,7 @@ export class DeputyNode implements Deputation {
     return owner instanceof DeputyLeadership && (isInsideWork(owner) || owner.hasLease) ? owner : undefined;
   }
 
-  findCaller(label: string): Leadership | undefined {
+  findCaller(label: string): NodeLeadership | undefined {
     const caller = this.leadership.hasLease ? undefined : this.findCurrent();
     if (caller === undefined) return undefined;
     const deputy = this.find(label);

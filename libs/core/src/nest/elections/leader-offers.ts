@@ -1,6 +1,12 @@
 /** What each node can do as a leader: its elections by name, and its leader-only methods. */
 import { Inject, Injectable } from '@nestjs/common';
-import { looksRenamed, type NodeInfo, hashText, mayBeRenamed, type DeclaredMethod } from '@nest-cluster/protocol';
+import {
+  looksRenamed,
+  type NodeInfo,
+  hashText,
+  mayBeRenamed,
+  type DeclaredMethod,
+} from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
 import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
 import type { Runtime, Cancel } from '../../ports/runtime.js';

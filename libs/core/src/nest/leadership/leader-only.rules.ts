@@ -134,8 +134,8 @@ export function findCallingDeputy(
   method: object,
   leadership: Elected | undefined,
   label: string,
-): Leadership | undefined {
-  const caller = leadership instanceof Leadership ? leadership.deputation?.findCaller(label) : undefined;
+): NodeLeadership | undefined {
+  const caller = leadership instanceof NodeLeadership ? leadership.deputation?.findCaller(label) : undefined;
   return caller && electionNameOf(method) === undefined && !isNestTimer(method) ? caller : undefined;
 }
 

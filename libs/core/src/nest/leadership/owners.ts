@@ -31,7 +31,7 @@ export interface Deputation {
   /** The term of a deputy to which the current call belongs. */
   findCurrent(): NodeLeadership | undefined;
   /** That term, if another node runs the method in the same term. A call from a deputy's work is a part of that work. */
-  findCaller(label: string): Leadership | undefined;
+  findCaller(label: string): NodeLeadership | undefined;
   /** The incarnations of the deputies that do not shut down. Only a node whose methods the leader lacks knows them. */
   listDeputies(): string[];
 }

@@ -11,7 +11,14 @@ import type { ClusterBus } from '../bus/cluster-bus.js';
 import { StoreClock } from '../coordination/store-clock.js';
 import { dataPlaneConfig } from '../options/plane-config.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
-import { CREATE_DATA_PLANE, OWN_BUS, RESOLVED_OPTIONS, RUNTIME, OWN_LEADERSHIP, CREATE_MIRROR } from '../tokens.js';
+import {
+  CREATE_DATA_PLANE,
+  OWN_BUS,
+  RESOLVED_OPTIONS,
+  RUNTIME,
+  OWN_LEADERSHIP,
+  CREATE_MIRROR,
+} from '../tokens.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { ConflictResolver } from '../store/conflict-resolver.js';
 import { ConditionalEntries } from '../store/conditional-entries.js';

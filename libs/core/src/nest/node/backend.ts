@@ -1,7 +1,7 @@
 /** How a node opens, joins and closes its backend. */
 import type { NodeInfo } from '@nest-cluster/protocol';
 import type { RunningNode } from './node-part.js';
-import type { LeadershipProvider } from '../../ports/leadership-provider.js';
+import type { OwnLeadershipProvider } from '../../ports/leadership-provider.js';
 import type { ConflictResolver } from '../../ports/store-provider.js';
 import type { LoadedStrategy } from '../options/strategy-facts.js';
 
@@ -10,7 +10,7 @@ export interface ApplicationSetup {
   strategy(): Promise<LoadedStrategy>;
   resolver(): Promise<ConflictResolver | undefined>;
   /** The configured leadership provider, or else that of the backend. */
-  leadership(ofBackend: LeadershipProvider): LeadershipProvider;
+  leadership(ofBackend: OwnLeadershipProvider): OwnLeadershipProvider;
   /** Lets `check` refuse the work that needs a leader: what the application has now, and each such handler of a lazy module. */
   checkLeaderWork(check: (work: string) => void): void;
 }

@@ -24,14 +24,14 @@ export class ClosedPatterns {
     @Inject(OWN_STORE) private readonly store: ClusterStore,
     @Inject(OwnerOffers) private readonly offers: OwnerOffers,
   ) {
-    store.keySpace.changes.subscribe(({ key }) => isMark(key) && this.forgetMarks());
+    store.internals.keySpace.changes.subscribe(({ key }) => isMark(key) && this.forgetMarks());
   }
 
   /** The marked pattern that matches the name, by this node's copy of the store. */
   findPattern(name: string): string | undefined {
     if (!this.store.ready) return undefined;
     this.matchers ??= new Map(
-      Array.from(this.store.keySpace.entries(OPENING_PREFIX), ([key]) => key)
+      Array.from(this.store.internals.keySpace.entries(OPENING_PREFIX), ([key]) => key)
         .filter(isMark)
         .map((key) => key.slice(OPENING_PREFIX.length))
         .map((pattern) => [pattern, keyMatcher(pattern)]),
@@ -48,7 +48,7 @@ export class ClosedPatterns {
     const [pattern] = this.offers.listPatterns(name).sort((one, other) => other.length - one.length);
     if (pattern === undefined || this.findPattern(name) !== undefined) return;
     await attempt(`store that elections such as ${name} are closed`, () =>
-      this.store.changeEntry<Opening>(
+      this.store.internals.changeEntry<Opening>(
         OPENING_PREFIX + pattern,
         (value) => (readOpening(value) ? undefined : MARK),
         () => 0,

@@ -37,7 +37,7 @@ export interface PlannedMove extends Move {
 export class Heirs {
   private readonly named = new WeakMap<NodeLeadership, { heir: string; token: number; until: number }>();
   /** The elections that an operator has moved to this node. */
-  private readonly pinned = new WeakSet<Leadership>();
+  private readonly pinned = new WeakSet<NodeLeadership>();
   private readonly moving = new Set<NodeLeadership>();
   private deferral: Cancel | undefined;
 

@@ -127,14 +127,14 @@ export class OpenedEntries {
     if (election.openingId !== undefined || election.isClosed || this.leadership.declared.has(name)) return;
     if (this.checked.has(election) && !this.isClosed(name)) return;
     if (this.store.ready) {
-      election.confirm = undefined;
+      election.forgetOpening();
       if (this.refusesEntry(election)) this.leave(election);
     } else if (this.offers.hasOwnPattern(name))
-      election.confirm ??= async () => {
+      election.requireConfirmation(async () => {
         await this.store.whenReady(STORE_WAIT_MS);
         if (this.leadership.entered.get(name) === election) this.checkEntry(election);
         return !election.isClosed;
-      };
+      });
   }
 
   private prepare(): void {

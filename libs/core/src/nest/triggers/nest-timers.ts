@@ -13,7 +13,14 @@ import { LeaderOffers } from '../elections/leader-offers.js';
 import type { EventDispatcher } from '../events/event-dispatcher.js';
 import { ClusterLeadership, unwrapLeadership } from '../leadership/cluster-leadership.js';
 import { hasLeaderOnly } from '../leadership/leader-only.decorator.js';
-import { electionNameOf, findLead, followLead, mayWork, otherwiseOf, type Elected } from '../leadership/leader-only.rules.js';
+import {
+  electionNameOf,
+  findLead,
+  followLead,
+  mayWork,
+  otherwiseOf,
+  type Elected,
+} from '../leadership/leader-only.rules.js';
 import { copyIdentity, peekProperty } from '../methods.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
