@@ -6,7 +6,18 @@ import { fileURLToPath } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const CACHE = join(ROOT, 'node_modules/.cache/bench');
-const PACKAGES = ['protocol', 'core', 'cache', 'throttler', 'session', 'socket-io', 'redis', 'postgres'];
+const PACKAGES = [
+  'protocol',
+  'core',
+  'cache',
+  'throttler',
+  'session',
+  'locks',
+  'microservices',
+  'socket-io',
+  'redis',
+  'postgres',
+];
 /** The build finds these by their path, and does not import them. */
 const OPENED_BY_BUILD = ['typescript-7', '@exodus', 'parse-duration'];
 

@@ -86,13 +86,15 @@ async function measureBackend(backend, options) {
   });
 }
 
-function listLoads({ hasValue, isBulk, isBurstOnly }) {
+function listLoads({ hasValue, isBulk, isRare, isBurstOnly }) {
+  if (isRare) return [['alone', { ...LOADS.alone, count: 10 }]];
   if (isBulk) return [['alone', { ...LOADS.alone, count: 1 }]];
   if (isBurstOnly) return [['burst', { ...LOADS.burst, count: 4_000 }]];
   return Object.entries(LOADS).filter(([, { bytes }]) => hasValue || bytes === LOADS.alone.bytes);
 }
 
-async function measureCall(systems, backend, { call, what, plain, loads, settleMs }, options) {
+async function measureCall(all, backend, { call, what, plain, loads, settleMs }, options) {
+  const systems = all.filter(({ nodes }) => nodes[0].hello.calls.includes(call));
   const line = { what, backend: backend.name, title: plain[backend.plain], loads: {} };
   for (const [at, [name, load]] of loads.entries()) {
     const ask = (act) => (system) => system.nodes[0].ask(act, { call, ...load });
@@ -103,7 +105,12 @@ async function measureCall(systems, backend, { call, what, plain, loads, settleM
       windows: options.quick ? 1 : 3,
       prepare: ask('prepare'),
     };
-    line.loads[name] = cellsOf(line.title, await costsOf(systems, method, ask('call')));
+    const cells = cellsOf(line.title, await costsOf(systems, method, ask('call')));
+    const beside = all
+      .slice(2)
+      .map((system) => cells.beside[systems.indexOf(system) - 2] ?? { figure: 'lacks the call' });
+    line.loads[name] = { ...cells, beside };
+    for (const system of systems) await ask('finish')(system);
   }
   return line;
 }
@@ -137,9 +144,11 @@ async function startCluster(processes, { open, isEngine }, file) {
 
 async function introduceNodes(system) {
   const { nodes } = system;
-  await nodes[0].ask(
-    'meet',
-    nodes.slice(1).map(({ hello }) => hello),
-  );
-  return { ...system, startMicros: systemMicros({ nodes }) / nodes.length };
+  const startMicros = systemMicros({ nodes }) / nodes.length;
+  for (const node of nodes)
+    await node.ask(
+      'meet',
+      nodes.filter((each) => each !== node).map(({ hello }) => hello),
+    );
+  return { ...system, startMicros };
 }

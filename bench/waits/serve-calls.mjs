@@ -1,27 +1,22 @@
-// What all processes of this benchmark share: how they make calls, and the calls that are the same for each system.
+// How the processes of this benchmark make their calls, and what the plain ones share.
 import { once } from 'node:events';
 import { Agent, createServer, request } from 'node:http';
 import { callLoad, serve } from '../load.mjs';
+import { HOUR_MS, planRounds } from './rounds.mjs';
 
 /** More than a burst has calls, so that no two of them meet. */
 const KEYS = 128;
-export const HOUR_MS = 3_600_000;
-export const EXPIRY_MS = 100;
 export const PARTS = 10;
-export const BULK = Array.from({ length: 100 }, (_, at) => `bulk-${at}`);
-export const FEW = BULK.slice(0, 10);
 
-/**
- * A call is `run(key, value)`, or an object with it. `before(keys, value)` prepares a round, and is not measured. With `usesUp`, each call of
- * a round has a key of its own.
- */
+/** The parent learns which rounds this process has, because an earlier build lacks some. */
 export function serveCalls(calls, acts, hello) {
+  const rounds = planRounds(calls);
   const plan = ({ call, count, bytes }) => {
-    const { run = calls[call], before, usesUp } = calls[call];
+    const { run = rounds[call], before, after, usesUp } = rounds[call];
     const keys = Array.from({ length: usesUp ? count : KEYS }, (_, at) => `${call}-${bytes}-${at}`);
     const text = Buffer.alloc(bytes, 'v');
     let serial = Date.now();
-    return { run, before, keys, makeValue: () => (text.write(`${serial++}`), text.latin1Slice()) };
+    return { run, before, after, keys, makeValue: () => (text.write(`${serial++}`), text.latin1Slice()) };
   };
   serve({
     ...acts,
@@ -33,46 +28,41 @@ export function serveCalls(calls, acts, hello) {
       const { run, keys, makeValue } = plan(load);
       return callLoad((at) => run(keys[at % keys.length], makeValue()), load);
     },
+    async finish(load) {
+      const { after, keys } = plan(load);
+      await after?.(keys);
+    },
   });
   process.once('disconnect', () => process.exit(0));
-  process.send(hello);
+  process.send({ ...hello, calls: Object.keys(rounds).filter((name) => rounds[name]) });
 }
 
-/** A `before` that makes this call for each key. */
-export const forEach = (call) => (keys, value) => Promise.all(keys.map((key) => call(key, value)));
-
-/** `afterWrite` resolves when a write is as safe as ours. */
-export function sessionCalls(store, afterWrite = async () => undefined) {
-  const [get, set, destroy] = ['get', 'set', 'destroy'].map(
-    (name) =>
-      (...args) =>
-        new Promise((resolve, reject) =>
-          store[name](...args, (error, result) => (error ? reject(error) : resolve(result))),
-        ),
-  );
-  const save = async (sessionID, value) => {
-    const stored = await get(sessionID);
-    const session = stored
-      ? store.createSession({ sessionID }, stored).touch()
-      : { cookie: { originalMaxAge: HOUR_MS } };
-    await set(sessionID, Object.assign(session, { value }));
-    await afterWrite();
-  };
-  // An id that has ended stays so for a while.
-  let round = 0;
-  return {
-    getSession: { before: forEach(save), run: (id) => get(id) },
-    saveSession: { before: forEach(save), run: save },
-    destroySession: {
-      usesUp: true,
-      before: (ids, value) => (round++, forEach((id) => save(`${id}-${round}`, value))(ids)),
-      run: (id) => destroy(`${id}-${round}`).then(afterWrite),
+/**
+ * Serves the calls of a plain client. Its locks and elections are leases: `acquire(key)` resolves with an id for `extend` and `release`.
+ * Its calls to other processes are HTTP requests.
+ */
+export async function servePlainCalls({ extend, ...calls }) {
+  const { acquire, release, set, remove, take } = calls;
+  const http = await serveHttp();
+  const leases = {
+    lock: async (key) => release(key, await acquire(key)),
+    async renew(key) {
+      const id = await acquire(key);
+      await extend(key, id);
+      await release(key, id);
     },
+    forceRelease: release,
+    lead: acquire,
+    leave: release,
+    open: (key) => set(`open-${key}`, '').then(() => acquire(key)),
+    close: (key, id) => remove(`open-${key}`).then(() => release(key, id)),
+    move: (key, id) => release(key, id).then(() => acquire(key, id)),
   };
+  serveCalls({ ...http.calls, ...leases, tryTake: take, ...calls }, { meet: http.meet }, { port: http.port });
 }
 
 /** The plain way to call another process. Returns the calls, the act that names the ports of the others, and this port. */
-export async function httpCalls() {
+async function serveHttp() {
   const server = createServer(async (asked, answer) => {
     const body = JSON.stringify(JSON.parse(Buffer.concat(await asked.toArray())));
     for (let part = 1; asked.url === '/parts' && part < PARTS; part++) answer.write(`${body}\n`);
@@ -96,6 +86,7 @@ export async function httpCalls() {
     calls: {
       request: callOne,
       forward: callOne,
+      sendPattern: callOne,
       ask: (_, value) => Promise.all(ports.map((port) => post(port, value))),
       stream: (_, value) => post(ports[1], value, '/parts'),
     },
