@@ -374,7 +374,8 @@ export class ClusterKeyv {
     noteWrite(store, entry, written);
     await written;
     if (before) await before;
-    await this.trim(eviction, limits);
+    const after = this.trim(eviction, limits);
+    if (after) await after;
   }
 
   private trim(eviction: Eviction | undefined, limits: CacheLimits): Promise<void> | undefined {

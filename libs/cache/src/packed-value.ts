@@ -68,12 +68,17 @@ function pack(value: unknown, met: Met, isReplaced = false): unknown {
     checkRestorable(value, met.checked);
     return packObject(value, id, met);
   }
-  const builtIn = packBuiltIn(value, met);
+  const builtIn = isLiteral(value) ? undefined : packBuiltIn(value, met);
   if (builtIn !== undefined) return builtIn;
   // Some instances, such as the documents of Mongoose, have their data only in the result of this method.
   const { toJSON } = value as { readonly toJSON?: unknown };
   if (typeof toJSON === 'function' && !isReplaced) return pack(toJSON.call(value, ''), met, true);
   return packObject(value, undefined, met);
+}
+
+/** Most objects are such. Each question about a built-in class would be a call into Node. */
+function isLiteral(value: object): boolean {
+  return Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
 }
 
 function packBuiltIn(value: object, met: Met): unknown {
@@ -90,10 +95,18 @@ function packObject(given: object, id: string | undefined, met: Met): unknown {
   met.packed.set(given, met.packed.size);
   const inner = (item: unknown): unknown => pack(item, met);
   if (Array.isArray(given)) return Array.from(given, inner);
-  if (types.isSet(given)) return { $: 'Set', of: Array.from(given, inner) };
-  if (types.isMap(given)) return { $: 'Map', of: Array.from(given, (pair) => pair.map(inner)) };
-  const data = Object.entries(given).filter(([, field]) => typeof field !== 'function');
-  const fields = Object.fromEntries(data.map(([name, field]) => [name, inner(field)]));
+  if (!isLiteral(given)) {
+    if (types.isSet(given)) return { $: 'Set', of: Array.from(given, inner) };
+    if (types.isMap(given)) return { $: 'Map', of: Array.from(given, (pair) => pair.map(inner)) };
+  }
+  const fields: Fields = {};
+  for (const name of Object.keys(given)) {
+    const field = (given as Fields)[name];
+    if (typeof field === 'function') continue;
+    // An assignment would set the prototype.
+    if (name === '__proto__') Object.defineProperty(fields, name, { value: inner(field), enumerable: true });
+    else fields[name] = inner(field);
+  }
   return id === undefined && !('$' in fields) ? fields : { $: 'object', of: fields, class: id };
 }
 

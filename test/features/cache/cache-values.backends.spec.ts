@@ -45,6 +45,12 @@ it('keeps the built-in types, from the first write on', async () => {
   expect(await cacheOf('b').wrap('key', () => 'loaded')).toEqual(value);
 });
 
+it('keeps a field that is named __proto__', async () => {
+  await start();
+  const text = '{"__proto__":{"isAdmin":true},"name":"ada"}';
+  expect(JSON.stringify(await passOn(JSON.parse(text)))).toBe(text);
+});
+
 it('keeps circular references', async () => {
   await start();
   const author = { tags: new Set(), posts: [] as object[] };
