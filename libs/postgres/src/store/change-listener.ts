@@ -86,14 +86,15 @@ export class ChangeListener {
     this.state = 'listening';
     if (!this.hasListened) this.follower.trustNotifications();
     this.hasListened = true;
-    const [writer, notice = '', previous, latest, ...distances] = payload.split(' ');
-    if (writer === this.writer) return;
+    if (payload.startsWith(this.writer)) return;
+    const [, notice = '', previous, latest, ...words] = payload.split(' ');
+    const distances = new Set(words.map(Number));
     // The last write of a batch has the latest revision.
     const changes = decodeNotice(notice, (index, count) => {
       const distance = count - 1 - index;
-      return distances.includes(String(distance)) ? Number(latest) - distance : undefined;
+      return distances.has(distance) ? Number(latest) - distance : undefined;
     });
-    if (changes === undefined && distances.length > 0) this.follower.wake();
+    if (changes === undefined && distances.size > 0) this.follower.wake();
     else this.follower.written(changes ?? [], Number(previous), Number(latest));
   }
 }

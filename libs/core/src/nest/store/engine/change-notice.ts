@@ -10,7 +10,8 @@ export function encodeNotice(writes: readonly StoreEngineWrite[], lengthMax: num
   for (const { key, bytes } of writes) {
     if (text.length + (bytes?.length ?? 0) > lengthMax) return '';
     text += `,${Buffer.from(key).toString('base64')}`;
-    if (bytes !== null) text += `:${Buffer.from(bytes).toString('base64')}`;
+    if (bytes !== null)
+      text += `:${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}`;
   }
   return text.length > lengthMax ? '' : text;
 }

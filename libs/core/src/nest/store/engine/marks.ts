@@ -9,13 +9,13 @@ export async function addMark(store: ReservedStore, key: string): Promise<void> 
   await store.writeReserved(key, MARK_BYTES, 'absent').catch(ignoreConflict);
 }
 
-/** Resolves when this node's copy has a revision of the mark from after the call. */
-export async function renewMark(store: ReservedStore, key: string): Promise<void> {
-  const mark = await store.readReserved(key);
-  await store.writeReserved(key, MARK_BYTES, mark?.revision ?? 'absent').catch((error: unknown) => {
-    ignoreConflict(error);
-    return store.catchUp();
-  });
+/** Resolves when this node's copy has a revision of the mark from after the call. `known` is the revision in that copy now. */
+export async function renewMark(store: ReservedStore, key: string, known: number | undefined): Promise<void> {
+  const replaceMark = (revision: number | undefined): Promise<number | void> =>
+    store.writeReserved(key, MARK_BYTES, revision ?? 'absent').catch(ignoreConflict);
+  // The copy saves a read. A conflict with it proves nothing, because the other write may be older than this call.
+  if (await replaceMark(known)) return;
+  if (!(await replaceMark((await store.readReserved(key))?.revision))) await store.catchUp();
 }
 
 export async function removeMark(store: ReservedStore, key: string): Promise<void> {

@@ -228,7 +228,9 @@ export class MirrorStore implements MirroredStore {
     await inSlices(this.entries(), this.runtime, ([key]) => outlastsClear(key) || keys.push(key));
     const { min, max } = CLEARED_AT_ONCE;
     const size = Math.min(Math.max(min, this.settings.writesMax >> 2), max);
-    await inBatches(keys, size, this.runtime, (key) => this.delete(key, 'quorum'));
+    await inBatches(keys, size, this.runtime, (key) =>
+      this.inOrder(false, () => this.change({ key, bytes: null, expected: undefined })),
+    );
     if (ack === 'all') await this.awaitCopies();
   }
 

@@ -99,7 +99,7 @@ export class RequestCounts {
       throw new ClusterError('CLUSTER_STORE_UNAVAILABLE', text, { cause });
     }
     this.measuredBytes = this.addedBytes = 0;
-    await renewMark(store, CLEAR_MARK);
+    await renewMark(store, CLEAR_MARK, this.lastClear || undefined);
     if (awaitsCopies) await store.awaitCopies();
   }
 
