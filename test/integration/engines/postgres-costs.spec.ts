@@ -51,6 +51,10 @@ function describeStatement({ text, values = [] }: Statement): string {
   return values[6] === '' ? 'write without the disk' : 'durable write';
 }
 
+function findTable({ text }: Statement): string | undefined {
+  return /\.nest_cluster_([a-z]+)/.exec(text)?.[1];
+}
+
 describePostgres('the cost of calls on PostgreSQL', () => {
   it('is one statement for a write, and one for an update without a conflict', async () => {
     const { nodes } = await startNodes(2);
@@ -72,6 +76,36 @@ describePostgres('the cost of calls on PostgreSQL', () => {
       ['durable write', 'durable write'],
     );
     expect(await locks.listAll()).toEqual([]);
+  });
+
+  it('is four statements for a clear of 100 keys, and three for 100 cancelled schedules', async () => {
+    const { port } = scope.own(await PostgresServer.start());
+    class Mails {
+      @OnClusterSchedule('mail')
+      send(): void {}
+    }
+    const nodes = await scope.replicas([postgresEngine({ url: urlOf(port) })], { schedules: 'indexed' }, [
+      Mails,
+    ]);
+    await workTogether(nodes);
+    const [node] = nodes as [TestNode];
+    const crons = node.get(ClusterCrons);
+    const names = Array.from({ length: 100 }, (_, at) => `name-${at}`);
+    await until('the entries, the sessions, the counts and their mark are all', async () => {
+      await Promise.all(names.map((name) => node.store.set(name, 1)));
+      const statements = await listStatements(() => node.store.clear());
+      expect(statements.map(findTable)).toEqual(['entries', 'records', 'records', 'entries']);
+      return node.store.size === 0;
+    });
+    await until('the head of the store, a page and its deletion are all', async () => {
+      await crons.scheduleMany(
+        'mail',
+        names.map((name) => ({ name, delay: '1h' })),
+      );
+      const statements = await listStatements(async () => expect(await crons.cancelAll('mail')).toBe(100));
+      expect(statements).toHaveLength(3);
+      return true;
+    });
   });
 
   it('is three round trips for a lone schedule', async () => {

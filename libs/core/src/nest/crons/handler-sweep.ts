@@ -66,28 +66,29 @@ export class HandlerSweep {
     // The other calls of this node must still be admitted.
     const size = Math.min(this.records.index.countBatchRows(this.handler), Math.ceil(this.writesMax / 2));
     const batch = new Map<string, Found>();
-    for await (const [key, found] of this.listRecords()) {
-      if (found === undefined) continue;
-      if (!this.isLater(found.record)) batch.set(key, found);
-      else if (++this.passed > PASSED_MAX)
-        throw this.explainBusy('others add schedules faster than it reads them');
-      if (batch.size === size) await this.deleteBatch(batch, true);
-      if (this.held.size >= size) await this.retryHeld();
-    }
+    for await (const page of this.listPages())
+      for (const [key, found] of page) {
+        if (found === undefined) continue;
+        if (!this.isLater(found.record)) batch.set(key, found);
+        else if (++this.passed > PASSED_MAX)
+          throw this.explainBusy('others add schedules faster than it reads them');
+        if (batch.size === size) await this.deleteBatch(batch, true);
+        if (this.held.size >= size) await this.retryHeld();
+      }
     await this.deleteBatch(batch, true);
     await this.retryHeld();
     return this.cancelled;
   }
 
-  private async *listRecords(): AsyncGenerator<readonly [key: string, found: Found | undefined]> {
+  private async *listPages(): AsyncGenerator<Iterable<readonly [key: string, found: Found | undefined]>> {
     const { records, handler } = this;
     if (records.index.isActive)
-      for await (const [key, stored] of records.index.list(handler, false, '', Infinity))
-        yield [key, orRevision(() => decoded(stored))];
+      for await (const page of records.index.listPages(handler, false, '', Infinity))
+        yield page.values().map(([key, stored]) => [key, orRevision(() => decoded(stored))] as const);
     else {
       // A switch to the index empties the copy, so the revisions are taken at once.
       const keys = Array.from(records.keysOf(handlerKeyOf(handler)));
-      yield* keys.map((key) => [key, orRevision(() => records.peek(key))] as const);
+      yield keys.map((key) => [key, orRevision(() => records.peek(key))] as const);
     }
   }
 

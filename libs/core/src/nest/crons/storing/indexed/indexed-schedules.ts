@@ -49,6 +49,8 @@ const TASKS = {
 /** Duration of the warning about a loss, in milliseconds. */
 const LOST_MS = 3_600_000;
 
+type ListedSchedule = readonly [key: string, stored: StoredRecord];
+
 interface Opened {
   readonly engine: ReservedStore;
   readonly requests: IndexRequests;
@@ -287,12 +289,17 @@ export class IndexedSchedules {
   }
 
   /** The schedules whose ids follow `after`, each with its key. It reads as many as the caller takes, up to `limit`. */
-  async *list(
+  async *list(...query: Parameters<IndexedSchedules['listPages']>): AsyncGenerator<ListedSchedule> {
+    for await (const page of this.listPages(...query)) yield* page;
+  }
+
+  /** Like `list`, with one step for each request. */
+  async *listPages(
     handler: string | undefined,
     onlyFailing: boolean,
     after: string,
     limit: number,
-  ): AsyncGenerator<readonly [key: string, stored: StoredRecord]> {
+  ): AsyncGenerator<readonly ListedSchedule[]> {
     if (this.opened === undefined) return;
     const { records, requests } = this.opened;
     await records.awaitMigration(this.options.role !== 'observer');
@@ -300,13 +307,11 @@ export class IndexedSchedules {
     for (let from = after > prefix ? after : prefix, left = limit; left > 0;) {
       const query = { after: from, before, onlyFailing, limit: Math.min(left, this.countReplyRows(handler)) };
       const rows = await requests.ask((index, signal) => index.page(query, signal));
-      for (const row of rows) {
-        from = row.id;
-        // The witnesses have no handler.
-        if (row.id.startsWith('/')) continue;
-        left--;
-        yield [handlerKeyOf(row.id), storedOf(row)];
-      }
+      // The witnesses have no handler.
+      const page = rows.filter(({ id }) => !id.startsWith('/'));
+      from = rows.at(-1)?.id ?? from;
+      left -= page.length;
+      yield page.map((row) => [handlerKeyOf(row.id), storedOf(row)]);
       if (rows.length < query.limit) return;
     }
   }
