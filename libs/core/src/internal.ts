@@ -32,25 +32,18 @@ export {
 export { asError, codeOf, describeError, isRecord, messageOf, stackOf } from './ports/unknown-value.js';
 export type { CloseMode, Transport, TransportListener, TransportFactory } from './ports/transport.js';
 // Drivers for the protocol's state machines.
-export {
-  createControlPlane,
-  createQuorumLeadership,
-  createTcpTransport,
-  DeadlineTimer,
-  EphemeralDriver,
-  Links,
-  MemoryNetwork,
-  NodeDriver,
-  MachineDriver,
-  directoryIn,
-  RegisterDriver,
-  ReplicaDriver,
-  type DrivenMachine,
-  type DrivenReplica,
-  type QuorumLeadership,
-  type RegisterNews,
-  type ReplicaNews,
-} from './planes/index.js';
+export { createControlPlane } from './planes/control-plane/control-plane.js';
+export { createQuorumLeadership, type QuorumLeadership } from './planes/control-plane/quorum-leadership.js';
+export { createTcpTransport } from './wire/links/tcp-transport.js';
+export { DeadlineTimer } from './planes/deadline-timer.js';
+export { EphemeralDriver } from './planes/ephemeral/ephemeral-driver.js';
+export { Links } from './planes/data-plane/links.js';
+export { MemoryNetwork } from './planes/memory-network.js';
+export { NodeDriver, type DrivenMachine } from './planes/control-plane/node-driver.js';
+export { MachineDriver, type DrivenReplica } from './planes/machine-driver.js';
+export { directoryIn } from './planes/registers/register-rows.js';
+export { RegisterDriver, type RegisterNews } from './planes/registers/register-driver.js';
+export { ReplicaDriver, type ReplicaNews } from './planes/data-plane/replica-driver.js';
 export { startOf, VirtualTime, type VirtualTimeOptions } from './planes/virtual-time.js';
 export { settlesWithin, within } from './nest/with-timeout.js';
 export { CacheRefusal } from './ports/cache-refusal.js';
@@ -131,12 +124,15 @@ export { TransientMap, TransientSet } from '@nest-cluster/protocol';
 
 export { waitForOpen } from './nest/node/open-work.js';
 // A node that talks only to an engine.
-export { EngineLockTable, EngineNode, type EngineMachines } from './planes/index.js';
+export { EngineLockTable } from './planes/engine/lock-table.js';
+export { EngineNode } from './planes/engine/engine-node.js';
+export type { EngineMachines } from './planes/engine/engine-access.js';
 
 // The disk.
 export type { Disk, DiskBatch, DiskDone, DiskLoad, DiskRow, DiskTable, LaterData } from './ports/disk.js';
-export { DiskDriver } from './planes/index.js';
-export { decodeStoreRows, VERSIONS } from './wire/index.js';
+export { DiskDriver } from './planes/disk/disk-driver.js';
+export { decodeStoreRows } from './wire/codecs/store-rows.js';
+export { VERSIONS } from './wire/versions.js';
 export { MemoryDisk, type MemoryFile } from './planes/disk/memory-disk.js';
 export { ConditionalEntries } from './nest/store/conditional-entries.js';
 export { KeySpace } from './nest/store/key-space.js';

@@ -1,5 +1,6 @@
 /** The only file that knows both backends. It connects the features with one of them, and lends the engine's store to a mesh with `store.engine`. */
-import { EngineLockTable, Registers } from '../planes/index.js';
+import { EngineLockTable } from '../planes/engine/lock-table.js';
+import { Registers } from '../planes/registers/registers.js';
 import { MeshBackend } from './mesh/mesh-backend.js';
 import { MeshNode } from './mesh/mesh-node.js';
 import { VoterLifecycle } from './mesh/voters/voter-lifecycle.js';

@@ -1,6 +1,6 @@
 /** The timer or the listener from which the current call comes. Each replica makes such a call, where one process would make it once (L14). */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Publication } from '../planes/index.js';
+import type { Publication } from '../planes/bus/publications.js';
 
 export type TimerKind = 'cron' | 'interval' | 'timeout';
 

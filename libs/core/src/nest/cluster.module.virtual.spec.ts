@@ -1,7 +1,7 @@
 import { Injectable, Logger, Module, type DynamicModule, type INestApplication } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { ClusterError } from '@nest-cluster/protocol';
-import type { ControlPlaneConfig } from '../planes/index.js';
+import type { ControlPlaneConfig } from '../planes/control-plane/config.js';
 import type { ClusterStrategy } from '../ports/cluster-strategy.js';
 import { Cluster } from './cluster.js';
 import { ClusterDiscovery, type DiscoveryLoop } from './mesh/discovery/cluster-discovery.js';

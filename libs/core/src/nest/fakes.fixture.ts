@@ -10,7 +10,7 @@ import type {
   NodeName,
   VoterCommand,
 } from '@nest-cluster/protocol';
-import type { ControlPlaneConfig } from '../planes/index.js';
+import type { ControlPlaneConfig } from '../planes/control-plane/config.js';
 import type {
   ClusterView,
   ControlPlane,

@@ -1,5 +1,5 @@
 /** Virtual time and a network in memory for the applications of one spec file. */
-import { MemoryNetwork } from '../planes/index.js';
+import { MemoryNetwork } from '../planes/memory-network.js';
 import { VirtualTime } from '../planes/virtual-time.js';
 
 export const time = new VirtualTime();

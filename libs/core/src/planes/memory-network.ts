@@ -2,7 +2,7 @@
  * An in-process network for tests: the `Transport` port without sockets. Frames arrive in later turns of the
  * event loop, whole and in order. Hosts can be cut off from each other and reconnected.
  */
-import { channelOf, LINK_FRAMES } from '../wire/index.js';
+import { channelOf, LINK_FRAMES } from '../wire/codecs/channels.js';
 import { ClusterError, type Address, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import { contactPoint } from '../ports/contact-point.js';
 import type {

@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { ClusterError } from '@nest-cluster/protocol';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
-import { TOPIC_BYTES_MAX } from '../../planes/index.js';
+import { TOPIC_BYTES_MAX } from '../../wire/codecs/bus-format.js';
 import { numberOf } from '../../ports/typed-value.js';
 import { noteUnknown } from '../options/call-options.js';
 import type { WithDurations } from '../../ports/duration-options.js';

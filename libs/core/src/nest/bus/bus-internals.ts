@@ -1,14 +1,12 @@
 /** What the node and the adapters need of the bus, beyond the calls of an application. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import {
-  setInstanceCheck,
-  AwaitedWrites,
-  EphemeralEntries,
-  TopicHandlers,
-  type MessageBus,
-  isHousekeeping,
-} from '../../planes/index.js';
+import { setInstanceCheck } from '../../wire/codecs/body.js';
+import { AwaitedWrites } from '../../planes/bus/awaited-writes.js';
+import { EphemeralEntries } from '../../planes/ephemeral/ephemeral-entries.js';
+import { TopicHandlers } from '../../planes/bus/topic-handlers.js';
+import type { MessageBus } from '../../planes/bus/message-bus.js';
+import { isHousekeeping } from '../../planes/bus/own-topics.js';
 import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import { OWN_EVENTS, OWN_LEADERSHIP, RUNTIME } from '../tokens.js';

@@ -1,14 +1,9 @@
 /** Connects the bus with the decorated methods of the application, and with the life of its node. */
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority } from '@nest-cluster/protocol';
-import {
-  EphemeralEntries,
-  LEAVING_TOPIC,
-  isHousekeeping,
-  RequestRefusal,
-  STARTING_TOPIC,
-  type TopicHandler,
-} from '../../planes/index.js';
+import { EphemeralEntries } from '../../planes/ephemeral/ephemeral-entries.js';
+import { LEAVING_TOPIC, isHousekeeping, STARTING_TOPIC } from '../../planes/bus/own-topics.js';
+import { RequestRefusal, type TopicHandler } from '../../planes/bus/topic-handlers.js';
 import { HandlerExplorer, type HandlerEnds } from '../events/handler.explorer.js';
 import { ClusterLeadership, unwrapLeadership } from '../leadership/cluster-leadership.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';

@@ -5,7 +5,7 @@
  */
 import { types } from 'node:util';
 import { ClusterError } from '@nest-cluster/protocol';
-import { plainBody } from '../../planes/index.js';
+import { plainBody } from '../../planes/bus/plain-body.js';
 import { isObject } from '../../ports/unknown-value.js';
 import { classesOf, type Class } from '../methods.js';
 import { DecoratedClasses } from '../transformer/decorated-classes.js';

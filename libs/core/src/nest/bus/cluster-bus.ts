@@ -5,13 +5,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { Observable } from 'rxjs';
 import { ClusterError, type NodeInfo } from '@nest-cluster/protocol';
-import {
-  readStream,
-  type BusCounters,
-  type MessageBus,
-  type TakePart,
-  isHousekeeping,
-} from '../../planes/index.js';
+import { readStream, type TakePart } from '../../planes/bus/stream-reader.js';
+import type { BusCounters } from '../../planes/bus/topic-counts.js';
+import type { MessageBus } from '../../planes/bus/message-bus.js';
+import { isHousekeeping } from '../../planes/bus/own-topics.js';
 import { asError } from '../../ports/unknown-value.js';
 import {
   checkHandler,

@@ -2,7 +2,7 @@
  * Objects for handlers of messages, and the event about lost ones. They are classes, so a decorated handler
  * can name its parameter type without a type-only import.
  */
-import type { Received } from '../../planes/index.js';
+import type { Received } from '../../planes/bus/received.js';
 import { eitherSignal } from '../../ports/abort.js';
 import type { LeaderWork } from '../leadership/leader-term.js';
 

@@ -2,7 +2,8 @@
  * The methods with `@OnEveryNode()` of one pattern, as one handler of the bus. As on the emitting node, they are called in the order of
  * Nest's loader, and with the same objects, so that a listener sees what an earlier one has added to the event (B10).
  */
-import type { Received, TopicHandler, TopicHandlers } from '../../planes/index.js';
+import type { Received } from '../../planes/bus/received.js';
+import type { TopicHandler, TopicHandlers } from '../../planes/bus/topic-handlers.js';
 import { isObject, isPromiseLike } from '../../ports/unknown-value.js';
 
 /** The options of `@OnEvent()` that decide when a listener is called. */

@@ -1,7 +1,7 @@
 import type { Feature } from '../node/node-part.js';
 import { OWN_BUS } from '../tokens.js';
 import { ClusterBus } from './cluster-bus.js';
-import { EphemeralEntries } from '../../planes/index.js';
+import { EphemeralEntries } from '../../planes/ephemeral/ephemeral-entries.js';
 import { BusLifecycle } from './bus-lifecycle.js';
 import { SharedEvents } from './shared-events.js';
 import { BusInternals } from './bus-internals.js';

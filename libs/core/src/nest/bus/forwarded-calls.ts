@@ -1,7 +1,9 @@
 /** `@LeaderOnly({ forward: true })`: a call as a request to the leader, with its result or error as the answer (B3, N11). */
 import { isObservable, lastValueFrom } from 'rxjs';
 import { ClusterError } from '@nest-cluster/protocol';
-import { isStream, FORWARDED, RequestRefusal } from '../../planes/index.js';
+import { isStream } from '../../planes/bus/stream-writer.js';
+import { FORWARDED } from '../../planes/bus/own-topics.js';
+import { RequestRefusal } from '../../planes/bus/topic-handlers.js';
 import { codeOf, isObject } from '../../ports/unknown-value.js';
 import type { HandlerTarget } from '../events/handler.explorer.js';
 import {

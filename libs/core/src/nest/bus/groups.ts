@@ -2,7 +2,11 @@
  * Members of groups on all live nodes (B6). A member is an ephemeral entry of its node, so it disappears with
  * the node.
  */
-import type { EphemeralEntries, EphemeralSpace, SeenEntry } from '../../planes/index.js';
+import type {
+  EphemeralEntries,
+  EphemeralSpace,
+  SeenEntry,
+} from '../../planes/ephemeral/ephemeral-entries.js';
 import type { EventDispatcher } from '../events/event-dispatcher.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { checkGroup } from './arguments.js';

@@ -1,6 +1,8 @@
 /** Messages as Observables. All subscribers of a pattern share one handler, because each client of a route may be one. */
 import { Observable, share } from 'rxjs';
-import { OBSERVED_TOPIC, starGlob, type TopicHandler, type TopicHandlers } from '../../planes/index.js';
+import { OBSERVED_TOPIC } from '../../planes/bus/own-topics.js';
+import { starGlob } from '../../planes/bus/topic-pattern.js';
+import type { TopicHandler, TopicHandlers } from '../../planes/bus/topic-handlers.js';
 import type { ClusterMessage } from './cluster-message.js';
 
 /** A message of `ClusterBus.observe()`. An `@Sse()` route can send it as it is. */

@@ -1,6 +1,6 @@
 /** A node that has just joined knows no other node, so its requests wait within their timeout until it has met them (N15). */
 import { ClusterError } from '@nest-cluster/protocol';
-import { isHousekeeping } from '../../planes/index.js';
+import { isHousekeeping } from '../../planes/bus/own-topics.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { LocalNode } from '../node/local-node.js';
 import type { RequestLimits } from './arguments.js';

@@ -3,7 +3,8 @@
  * has not run.
  */
 import { ClusterError, ownerOf, type Incarnation } from '@nest-cluster/protocol';
-import type { MessageBus, TakePart } from '../../planes/index.js';
+import type { MessageBus } from '../../planes/bus/message-bus.js';
+import type { TakePart } from '../../planes/bus/stream-reader.js';
 import type { Runtime } from '../../ports/runtime.js';
 
 /** Interval at which a node that is still starting is asked again, in milliseconds. */

@@ -1,6 +1,7 @@
 /** Sends a request to the leader (B3). Repeats it only after a refusal, because then it has not run. */
 import { ClusterError, type Incarnation } from '@nest-cluster/protocol';
-import type { MessageBus, TakePart } from '../../planes/index.js';
+import type { MessageBus } from '../../planes/bus/message-bus.js';
+import type { TakePart } from '../../planes/bus/stream-reader.js';
 import { isObject } from '../../ports/unknown-value.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { LeaderWait } from './leader-wait.js';

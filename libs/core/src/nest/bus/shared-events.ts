@@ -4,7 +4,8 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority, ClusterError, type NodeInfo } from '@nest-cluster/protocol';
-import { EVENTS, STARTING_TOPIC, withBuffers } from '../../planes/index.js';
+import { EVENTS, STARTING_TOPIC } from '../../planes/bus/own-topics.js';
+import { withBuffers } from '../../planes/bus/plain-body.js';
 import { isObject, messageOf } from '../../ports/unknown-value.js';
 import { runShared } from '../call-origin.js';
 import { HandlerExplorer, type HandlerEnds, type HandlerTarget } from '../events/handler.explorer.js';

@@ -1,5 +1,6 @@
 /** Targets of requests: a node by name, the leader, or the node of a key. */
-import { checkKey, ROUTE_KEY_BYTES_MAX } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
+import { ROUTE_KEY_BYTES_MAX } from '../../wire/codecs/bus-format.js';
 
 /** Pass this as the target of a request to send it to whichever node leads. */
 export const LEADER = Symbol('the node that leads');

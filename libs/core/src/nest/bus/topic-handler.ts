@@ -1,12 +1,9 @@
 /** Calls a decorated method for the bus. A request to `LEADER` runs as leader work, or not at all (B3). */
-import {
-  isHousekeeping,
-  isStream,
-  RequestRefusal,
-  starGlob,
-  type Received,
-  type TopicHandler,
-} from '../../planes/index.js';
+import { isHousekeeping } from '../../planes/bus/own-topics.js';
+import { isStream } from '../../planes/bus/stream-writer.js';
+import { RequestRefusal, type TopicHandler } from '../../planes/bus/topic-handlers.js';
+import { starGlob } from '../../planes/bus/topic-pattern.js';
+import type { Received } from '../../planes/bus/received.js';
 import { codeOf, isPromiseLike } from '../../ports/unknown-value.js';
 import type { MessageSubscription } from './message.decorators.js';
 import type { NodeLeadership } from '../leadership/node-leadership.js';

@@ -1,6 +1,6 @@
 /** Spans of messages and requests, with the names and attributes of OpenTelemetry's conventions for messaging. */
 import { isTracing, traced } from '../tracing/traced.js';
-import { isHousekeeping } from '../../planes/index.js';
+import { isHousekeeping } from '../../planes/bus/own-topics.js';
 
 /** The span of a call of `ClusterBus`. The handlers of its messages become children of this span. */
 export function tracedCall<Result>(

@@ -3,7 +3,7 @@
  * pass here. Each kind keeps a share, so a flood of one kind refuses only that kind.
  */
 import { ClusterError } from '@nest-cluster/protocol';
-import { usableBytes } from '../../planes/index.js';
+import { usableBytes } from '../../wire/memory.js';
 import type { DataKind } from '../../ports/store-provider.js';
 import type { SharedLimits } from '../warnings/shared-limits.js';
 

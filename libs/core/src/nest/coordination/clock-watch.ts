@@ -5,7 +5,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority, isUp, type Instant, type NodeInfo } from '@nest-cluster/protocol';
 import type { Subscription } from 'rxjs';
-import type { TopicHandler } from '../../planes/index.js';
+import type { TopicHandler } from '../../planes/bus/topic-handlers.js';
 import { untilAborted } from '../../ports/abort.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { inBackground, NODE_RUNTIME, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';

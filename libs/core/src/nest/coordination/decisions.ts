@@ -3,7 +3,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, type RegisterOperation, type RegisterOutcome } from '@nest-cluster/protocol';
-import { callRegister, type RegisterTable } from '../../planes/index.js';
+import { callRegister, type RegisterTable } from '../../planes/backend.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_LEADERSHIP, REGISTER_TABLE, RESOLVED_OPTIONS, RUNTIME, EMBEDDED_REGISTERS } from '../tokens.js';
 import { FailingCalls } from '../warnings/failing-calls.js';

@@ -11,7 +11,7 @@ import {
   type RegisterOperation,
   type RegisterOutcome,
 } from '@nest-cluster/protocol';
-import { MachineDriver } from '../../planes/index.js';
+import { MachineDriver } from '../../planes/machine-driver.js';
 import type { Decisions } from './decisions.js';
 
 export type LeaseLoss = HolderLoss | 'stopped';

@@ -7,7 +7,7 @@ import {
   type CancelResult,
   type CronRecord,
 } from '@nest-cluster/protocol';
-import { checkKey } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ClusterClock } from '../coordination/cluster-clock.js';
 import { afterFences, withFences } from '../leadership/current-work.js';

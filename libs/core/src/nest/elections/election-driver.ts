@@ -8,7 +8,7 @@ import {
   type ElectionOutcome,
   type OpenRole,
 } from '@nest-cluster/protocol';
-import { MachineDriver } from '../../planes/index.js';
+import { MachineDriver } from '../../planes/machine-driver.js';
 import type { LeadershipListener } from '../../ports/leadership-provider.js';
 import type { Decisions } from '../coordination/decisions.js';
 import { timeoutSignal } from '../../ports/abort.js';

@@ -12,7 +12,7 @@ import {
   type RegisterOutcome,
   type SessionContent,
 } from '@nest-cluster/protocol';
-import { StoreValue } from '../../planes/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 
 type Execution = Extract<ElectionEffect, { readonly type: 'execute' }>;
 

@@ -8,7 +8,7 @@ import {
   type DeclaredMethod,
 } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
-import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
+import { EphemeralEntries, type EphemeralSpace } from '../../planes/ephemeral/ephemeral-entries.js';
 import type { Runtime, Cancel } from '../../ports/runtime.js';
 import { HandlerExplorer } from '../events/handler.explorer.js';
 import { electionNameOf, hasSubscription, isLeaderOnly, namerOf } from '../leadership/leader-only.rules.js';

@@ -2,13 +2,11 @@
 import { hostname } from 'node:os';
 import { Inject, Injectable } from '@nestjs/common';
 import { invariant, type Address, type NodeName } from '@nest-cluster/protocol';
-import {
-  EngineLockTable,
-  EngineNode,
-  EphemeralEntries,
-  MESH_RUNS,
-  type EngineTask,
-} from '../../planes/index.js';
+import { EngineLockTable } from '../../planes/engine/lock-table.js';
+import { EngineNode } from '../../planes/engine/engine-node.js';
+import { EphemeralEntries } from '../../planes/ephemeral/ephemeral-entries.js';
+import { MESH_RUNS } from '../../planes/engine/engine-incarnation.js';
+import type { EngineTask } from '../../planes/engine/engine-access.js';
 import type { EngineConnection, EngineSpace } from '../../ports/cluster-engine.js';
 import { inBackground, type Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';

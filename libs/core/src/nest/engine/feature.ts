@@ -1,4 +1,4 @@
-import { EngineLockTable } from '../../planes/index.js';
+import { EngineLockTable } from '../../planes/engine/lock-table.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { Feature } from '../node/node-part.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';

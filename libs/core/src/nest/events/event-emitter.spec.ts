@@ -3,7 +3,7 @@
 import { Injectable, Logger, Module, type INestApplication } from '@nestjs/common';
 import { EventEmitter2, EventEmitterModule, OnEvent } from '@nestjs/event-emitter';
 import { Test } from '@nestjs/testing';
-import type { ControlPlaneConfig } from '../../planes/index.js';
+import type { ControlPlaneConfig } from '../../planes/control-plane/config.js';
 import type { ClusterEvent, NodeUpEvent } from './cluster-event.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { ClusterModule } from '../cluster.module.js';

@@ -18,7 +18,7 @@ import {
 } from '@nestjs/common';
 import { LazyModuleLoader, ModuleRef } from '@nestjs/core';
 import { Test } from '@nestjs/testing';
-import type { ControlPlaneConfig } from '../../planes/index.js';
+import type { ControlPlaneConfig } from '../../planes/control-plane/config.js';
 import type { ClusterStrategy } from '../../ports/cluster-strategy.js';
 import { NodeUpEvent, type ClusterEvent } from './cluster-event.js';
 import type { EventDispatcher } from './event-dispatcher.js';

@@ -3,7 +3,7 @@ import { Inject, Injectable, Optional } from '@nestjs/common';
 import { ClusterError, type LossReason, type Incarnation, type OpenRole } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
 import { inCleanContext } from '../../ports/clean-context.js';
-import { checkKey } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
 import type {
   LeaderView,
   OwnLeadershipProvider,

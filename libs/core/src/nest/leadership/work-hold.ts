@@ -1,6 +1,6 @@
 /** Which members have the option `holdWork` (R9). All nodes warn of it, so an operator learns from any one whether all of them hold. */
 import { Inject, Injectable } from '@nestjs/common';
-import { EphemeralEntries } from '../../planes/index.js';
+import { EphemeralEntries } from '../../planes/ephemeral/ephemeral-entries.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';

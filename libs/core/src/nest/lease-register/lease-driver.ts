@@ -20,7 +20,7 @@ import { retryAfterOf, messageOf, stackOf } from '../../ports/unknown-value.js';
 import { requestInTime } from './request-in-time.js';
 import { POLLED_ONLY, RequestLog } from './request-log.js';
 import { TextLogger } from '../text-logger.js';
-import { Stepper } from '../../planes/index.js';
+import { Stepper } from '../../planes/machine-driver.js';
 
 /** Number of conflicts in a row that other nodes cannot have caused. */
 const CONFLICTS_MAX = 5;

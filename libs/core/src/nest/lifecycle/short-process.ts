@@ -1,10 +1,10 @@
 /** Makes the calls of a process count that starts, sends something and closes, such as a script or a migration. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import { EarlyMessages, LEAVING_TOPIC } from '../../planes/index.js';
+import { EarlyMessages } from '../../planes/bus/early-messages.js';
+import { LEAVING_TOPIC, isHousekeeping } from '../../planes/bus/own-topics.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
-import { isHousekeeping } from '../../planes/index.js';
 import type { Cluster } from '../cluster.js';
 import { LocalNode } from '../node/local-node.js';
 import type { RunningNode } from '../node/node-part.js';

@@ -2,7 +2,7 @@
 import { Logger, Module, type INestApplication, type Provider } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { ClusterError } from '@nest-cluster/protocol';
-import type { ControlPlaneConfig } from '../../planes/index.js';
+import type { ControlPlaneConfig } from '../../planes/control-plane/config.js';
 import { Cluster } from '../cluster.js';
 import type { ClusterOptions } from '../options/cluster-options.js';
 import { ClusterStore } from '../store/cluster-store.js';

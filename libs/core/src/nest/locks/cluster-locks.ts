@@ -4,7 +4,8 @@
 import { isObservable } from 'rxjs';
 import { Inject, Injectable } from '@nestjs/common';
 import { ALL_LOCKS_BAR, barOf, ClusterError, PERMIT_PREFIX, STORE_DEFAULTS } from '@nest-cluster/protocol';
-import { checkKey, Samples } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
+import { Samples } from '../../planes/samples.js';
 import type { Durations } from '../../ports/durations.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../../ports/runtime.js';
 import { runAlone } from '../call-origin.js';

@@ -8,7 +8,7 @@
  *   lost                                                                        released
  */
 import { ALL_LOCKS_BAR, ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
-import { StoreValue } from '../../planes/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { messageOf } from '../../ports/unknown-value.js';
 import type { Decisions } from '../coordination/decisions.js';
 import { HeldLease, type LeaseLoss } from '../coordination/held-lease.js';

@@ -1,7 +1,8 @@
 /** The locks of the whole cluster, as operators see them. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ALL_LOCKS_BAR, barOf } from '@nest-cluster/protocol';
-import { StoreValue, type ListedRegister } from '../../planes/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
+import type { ListedRegister } from '../../planes/backend.js';
 import { type Runtime } from '../../ports/runtime.js';
 import { isRecord } from '../../ports/unknown-value.js';
 import { Decisions } from '../coordination/decisions.js';

@@ -1,6 +1,6 @@
 /** Reads the keys and options of a call for a lock. */
 import { ClusterError, STORE_DEFAULTS } from '@nest-cluster/protocol';
-import { checkKey } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { numberOf } from '../../ports/typed-value.js';
 import { checkedMs, invalidOption, noteUnknown } from '../options/call-options.js';

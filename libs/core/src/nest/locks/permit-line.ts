@@ -2,7 +2,7 @@
  * The calls of this node that search a permit of one key, in their order (Z6). One survey of the slots serves them all: if n slots are
  * free, the first n calls of the cluster each try one, at the same time. Only the lock on the slot gives safety.
  */
-import type { SlotSurvey } from '../../planes/index.js';
+import type { SlotSurvey } from '../../planes/backend.js';
 import type { Decisions } from '../coordination/decisions.js';
 import { nameOf, queueKeyOf, slotKeyOf } from './lock-names.js';
 

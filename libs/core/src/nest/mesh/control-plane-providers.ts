@@ -1,6 +1,7 @@
 /** Provides the function that creates the control plane, and starts its worker thread as soon as the options are known. */
 import { Injectable, type OnApplicationShutdown, type Provider } from '@nestjs/common';
-import { createControlPlane, SpareThread } from '../../planes/index.js';
+import { createControlPlane } from '../../planes/control-plane/control-plane.js';
+import { SpareThread } from '../../planes/control-plane/spare-thread.js';
 import type { ClusterOptions, StrategySource } from '../options/cluster-options.js';
 import { optionsOf } from '../options/given-options.js';
 import { BackendReader } from '../options/backend-options.js';

@@ -1,4 +1,5 @@
-import { createDataPlane, Registers } from '../../planes/index.js';
+import { createDataPlane } from '../../planes/data-plane/data-plane.js';
+import { Registers } from '../../planes/registers/registers.js';
 import type { Feature } from '../node/node-part.js';
 import { CREATE_DATA_PLANE } from '../tokens.js';
 import { CONTROL_PLANE_PROVIDERS } from './control-plane-providers.js';

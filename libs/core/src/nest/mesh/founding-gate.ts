@@ -26,7 +26,7 @@ import { StoreReporter } from '../store/store-reporter.js';
 import { StoreLifecycle } from './store-lifecycle.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import { MeshNode } from './mesh-node.js';
-import { Registers } from '../../planes/index.js';
+import { Registers } from '../../planes/registers/registers.js';
 import { listAddresses } from './voters/voter-warnings.js';
 
 const REVIEW_MS = 500;

@@ -1,7 +1,7 @@
 /** Tells the control plane that the leader shuts down, so that the youngest voter follows it (L7). Only the data plane carries that news. */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Incarnation } from '@nest-cluster/protocol';
-import { LEAVING_TOPIC } from '../../planes/index.js';
+import { LEAVING_TOPIC } from '../../planes/bus/own-topics.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';
 import type { MainLeadership } from '../leadership/main-leadership.js';
 import { OWN_BUS, OWN_LEADERSHIP } from '../tokens.js';

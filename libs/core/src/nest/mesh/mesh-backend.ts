@@ -1,6 +1,8 @@
 /** The backend in which the nodes link with each other, and decide by their own votes. */
 import { Inject, Injectable } from '@nestjs/common';
-import { createQuorumLeadership, Registers, type createControlPlane } from '../../planes/index.js';
+import { createQuorumLeadership } from '../../planes/control-plane/quorum-leadership.js';
+import { Registers } from '../../planes/registers/registers.js';
+import type { createControlPlane } from '../../planes/control-plane/control-plane.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { announce } from '../lifecycle/announcement.js';
 import { attempt } from '../node/attempt.js';

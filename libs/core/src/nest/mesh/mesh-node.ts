@@ -1,5 +1,5 @@
 /** The life of this node as the parts of the mesh see it. */
-import type { DataPlane } from '../../planes/index.js';
+import type { DataPlane } from '../../planes/data-plane/data-plane.js';
 import type { ControlPlane } from '../../ports/control-plane.js';
 import { LocalNode } from '../node/local-node.js';
 import type { RunningNode } from '../node/node-part.js';

@@ -1,6 +1,6 @@
 import { Logger } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
-import { createDataPlane, type DataPlane } from '../../planes/index.js';
+import { createDataPlane, type DataPlane } from '../../planes/data-plane/data-plane.js';
 import { until } from '../../ports/until.fixture.js';
 import { Cluster } from '../cluster.js';
 import { ClusterModule } from '../cluster.module.js';

@@ -4,7 +4,8 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { isObserver, isUp, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
-import { Registers, type createDataPlane, type DataPlane } from '../../planes/index.js';
+import { Registers } from '../../planes/registers/registers.js';
+import type { createDataPlane, DataPlane } from '../../planes/data-plane/data-plane.js';
 import type { ClusterView } from '../../ports/control-plane.js';
 import type { StrategyFacts } from '../options/strategy-facts.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { seededRandom, type Incarnation, type Random } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import { INCARNATION_BYTES } from '../../wire/index.js';
+import { INCARNATION_BYTES } from '../../wire/limits.js';
 
 export function drawIncarnation(runtime: Pick<Runtime, 'id'>): Incarnation {
   return drawBytes(runtime).toString('hex', 0, INCARNATION_BYTES) as Incarnation;

@@ -1,7 +1,9 @@
 /** How a feature takes part in the life of its node. */
 import type { InjectionToken, Provider, Type } from '@nestjs/common';
 import type { NodeInfo, Incarnation } from '@nest-cluster/protocol';
-import type { Membership, PlaneMachine, MessageBus } from '../../planes/index.js';
+import type { Membership } from '../../planes/backend.js';
+import type { PlaneMachine } from '../../planes/data-plane/plane-machine.js';
+import type { MessageBus } from '../../planes/bus/message-bus.js';
 import type { ControlPlaneListener } from '../../ports/control-plane.js';
 import type { OwnLeadershipListener, OwnLeadershipProvider } from '../../ports/leadership-provider.js';
 import type { ScheduleIndex } from '../../ports/schedule-index.js';

@@ -4,14 +4,12 @@
  */
 import { isIP } from 'node:net';
 import { STORE_DEFAULTS } from '@nest-cluster/protocol';
-import {
-  directoryIn,
-  QUORUM_LEASE,
-  type ControlPlaneConfig,
-  type DataPlaneConfig,
-  type AwaitedWrites,
-  TopicHandlers,
-} from '../../planes/index.js';
+import { directoryIn } from '../../planes/registers/register-rows.js';
+import { QUORUM_LEASE } from '../../planes/control-plane/quorum-leadership.js';
+import type { ControlPlaneConfig } from '../../planes/control-plane/config.js';
+import type { DataPlaneConfig } from '../../planes/data-plane/config.js';
+import type { AwaitedWrites } from '../../planes/bus/awaited-writes.js';
+import { TopicHandlers } from '../../planes/bus/topic-handlers.js';
 import { DEFAULTS } from './defaults.js';
 import type { ConflictResolver } from '../../ports/store-provider.js';
 import { addressToAdvertise } from './node-address.js';

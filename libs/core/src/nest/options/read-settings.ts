@@ -10,7 +10,7 @@ import type { BusSettings, StoreLimits } from './cluster-options.js';
 import { DEFAULTS } from './defaults.js';
 import type { OptionReader } from './option-reader.js';
 import { jsonTextsOf } from '../../ports/typed-value.js';
-import { containerBytes, usableBytes } from '../../planes/index.js';
+import { containerBytes, usableBytes } from '../../wire/memory.js';
 
 const VALUE_BYTES_MAX = 16 * 1_048_576;
 

@@ -1,6 +1,6 @@
 /** Chooses from the options and the strategy how the voters are known: by name, by their number, or as a list (V1, V6). */
 import { fewestToBlock, isMajority, majority, type ListOptions } from '@nest-cluster/protocol';
-import type { ControlPlaneConfig } from '../../planes/index.js';
+import type { ControlPlaneConfig } from '../../planes/control-plane/config.js';
 import type { OwnLeadershipProvider } from '../../ports/leadership-provider.js';
 import type { StrategyFacts } from './strategy-facts.js';
 import type { ClusterOptions } from './cluster-options.js';

@@ -2,7 +2,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { NodeInfo } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
-import { EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
+import {
+  EphemeralEntries,
+  type EphemeralSpace,
+  type SeenEntry,
+} from '../../planes/ephemeral/ephemeral-entries.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { keyMatcher } from '../key-pattern.js';
 import { otherCandidates } from '../leadership/rank.js';

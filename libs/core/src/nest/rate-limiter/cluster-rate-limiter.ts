@@ -1,7 +1,7 @@
 /** Rate limits that all nodes share (Z3 to Z5). */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, REGISTER_DEFAULTS, TransientMap } from '@nest-cluster/protocol';
-import { Samples } from '../../planes/index.js';
+import { Samples } from '../../planes/samples.js';
 import type { Durations } from '../../ports/durations.js';
 import type { Cancel } from '../../ports/runtime.js';
 import { Decisions } from '../coordination/decisions.js';

@@ -1,6 +1,6 @@
 /** Reads the key and the options of a call to the rate limiter. */
 import { STORE_DEFAULTS } from '@nest-cluster/protocol';
-import { checkKey } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
 import { TIMER_MAX_MS } from '../../ports/runtime.js';
 import { isBareNumber, numberOf } from '../../ports/typed-value.js';
 import { isRecord } from '../../ports/unknown-value.js';

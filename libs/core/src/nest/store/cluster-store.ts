@@ -15,7 +15,7 @@ import {
   type RecoveryMode,
 } from '@nest-cluster/protocol';
 import type { StoreCounters, StoreRevision, StoreRevisionOf } from '../../ports/store-provider.js';
-import type { StoreValue } from '../../planes/index.js';
+import type { StoreValue } from '../../wire/codecs/store-value.js';
 import { checkFences, confirmFences } from '../leadership/current-work.js';
 import { traced } from '../tracing/traced.js';
 import type {

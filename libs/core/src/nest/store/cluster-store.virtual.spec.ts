@@ -4,7 +4,7 @@
  */
 import { Injectable, Logger, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { MemoryNetwork } from '../../planes/index.js';
+import { MemoryNetwork } from '../../planes/memory-network.js';
 import type { ConflictingWrite } from '../../ports/store-provider.js';
 import type { PartitionDetectedEvent, PartitionHealedEvent } from '../events/cluster-event.js';
 import type { ClusterOptions } from '../options/cluster-options.js';

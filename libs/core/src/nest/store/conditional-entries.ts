@@ -10,7 +10,10 @@ import {
   timeBefore,
   wallOf,
 } from '@nest-cluster/protocol';
-import { checkKey, Samples, StoreValue, type WriteCounter } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
+import { Samples } from '../../planes/samples.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
+import type { WriteCounter } from '../../planes/bus/awaited-writes.js';
 import type { ApplicationChange, LastWrite } from '../../ports/store-provider.js';
 import { Decisions, type Decided } from '../coordination/decisions.js';
 import { HeldLease } from '../coordination/held-lease.js';

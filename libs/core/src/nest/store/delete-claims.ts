@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 import type { Condition, Register } from '@nest-cluster/protocol';
-import { StoreValue } from '../../planes/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import type { LastWrite } from '../../ports/store-provider.js';
 import { codeOf } from '../../ports/unknown-value.js';
 import { Decisions } from '../coordination/decisions.js';

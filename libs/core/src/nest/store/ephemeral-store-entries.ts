@@ -2,7 +2,12 @@
  * Entries that end with the node that set them (`lifetime: 'node'`). Only the node itself can change its entries.
  */
 import { bySeniority, ClusterError, PrefixMap, STORE_DEFAULTS } from '@nest-cluster/protocol';
-import { checkKey, type EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
+import type {
+  EphemeralEntries,
+  EphemeralSpace,
+  SeenEntry,
+} from '../../planes/ephemeral/ephemeral-entries.js';
 import type { ApplicationChange, ApplicationValue, LastWrite } from '../../ports/store-provider.js';
 import type { StoreSetOptions } from './store-options.js';
 import { choiceOf } from '../../ports/typed-value.js';

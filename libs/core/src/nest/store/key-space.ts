@@ -9,7 +9,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { wallOf, type Register } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
-import { EphemeralEntries, StoreValue } from '../../planes/index.js';
+import { EphemeralEntries } from '../../planes/ephemeral/ephemeral-entries.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { inSlices } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type {

@@ -20,7 +20,8 @@ import {
   type Condition,
   type Register,
 } from '@nest-cluster/protocol';
-import { checkKey, type StoreValue } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
+import type { StoreValue } from '../../wire/codecs/store-value.js';
 import { inBatches } from '../../ports/in-slices.js';
 import type { ConditionalStore, StoreProvider } from '../../ports/store-provider.js';
 import { Decisions, type Decided } from '../coordination/decisions.js';

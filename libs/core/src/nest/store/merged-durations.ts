@@ -1,5 +1,5 @@
 /** Shows several series of durations as one. A reader takes the end of `latest` for the new ones, so they are appended at each reading. */
-import { Samples } from '../../planes/index.js';
+import { Samples } from '../../planes/samples.js';
 import type { Durations } from '../../ports/durations.js';
 
 export class MergedDurations {

@@ -4,7 +4,8 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, STORE_DEFAULTS, storedBytes } from '@nest-cluster/protocol';
-import { checkKey, StoreValue } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { GRID_MS, inBackground, onGrid, type Cancel, type Runtime } from '../../ports/runtime.js';
 import type { DataKind } from '../../ports/store-provider.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';

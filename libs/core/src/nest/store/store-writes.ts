@@ -1,6 +1,6 @@
 /** The operations that depend on who orders the writes of a key: the nodes and their leader (`KeyWrites`), or an engine. */
 import type { AckLevel } from '@nest-cluster/protocol';
-import type { StoreValue } from '../../planes/index.js';
+import type { StoreValue } from '../../wire/codecs/store-value.js';
 import type { ConditionalStore, StoreProvider } from '../../ports/store-provider.js';
 
 export interface StoreWrites {

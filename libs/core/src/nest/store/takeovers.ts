@@ -17,7 +17,8 @@ import {
   type Condition,
   type Register,
 } from '@nest-cluster/protocol';
-import { checkKey, StoreValue } from '../../planes/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { inBatches } from '../../ports/in-slices.js';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
 import type { ConditionalStore, StoreRevision, CurrentEntry } from '../../ports/store-provider.js';

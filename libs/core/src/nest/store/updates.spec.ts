@@ -1,4 +1,4 @@
-import { StoreValue } from '../../planes/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
 import { Updates } from './updates.js';
 

@@ -4,7 +4,7 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import { ClusterError, REGISTER_DEFAULTS, TransientMap } from '@nest-cluster/protocol';
-import { StoreValue } from '../../planes/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { yieldToLoop } from '../../ports/in-slices.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ConditionalStore, CurrentEntry } from '../../ports/store-provider.js';

@@ -1,5 +1,5 @@
 /** The stored records of listeners open whole. Never change these bytes. */
-import { StoreValue } from '../../planes/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { NO_ATTEMPTS, readAttempts } from './attempt-record.js';
 import { readPosition } from './positions.js';
 

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import { StoreValue } from '../../planes/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { repeatOnConflict } from '../../ports/repeat-on-conflict.js';
 import { Decisions } from '../coordination/decisions.js';
 import { EngineRecords } from '../crons/storing/engine-records.js';

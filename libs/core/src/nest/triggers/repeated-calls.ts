@@ -6,7 +6,7 @@
  *   a timer or a listener   the leader has that timer or listener too, or its own has fired since the follower's was set up
  *     between two leaders   a call from it has run in this term
  */
-import type { Publication } from '../../planes/index.js';
+import type { Publication } from '../../planes/bus/publications.js';
 import { inBackground, pause, type Runtime } from '../../ports/runtime.js';
 import type { TimerKind } from '../call-origin.js';
 

@@ -1,6 +1,6 @@
 /** The runs that one process makes once after its start. One of them serves all replicas that had started by its time (L14, L15). */
 import { Inject, Injectable } from '@nestjs/common';
-import { EphemeralEntries, type EphemeralSpace } from '../../planes/index.js';
+import { EphemeralEntries, type EphemeralSpace } from '../../planes/ephemeral/ephemeral-entries.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import { ClusterClock } from '../coordination/cluster-clock.js';
 import { attempt } from '../node/attempt.js';

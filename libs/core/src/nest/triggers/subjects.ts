@@ -1,7 +1,8 @@
 /** Names the changes of the store, of nodes and of groups in the same way on every node, so that a backlog can pass between nodes. */
 import { Inject, Injectable } from '@nestjs/common';
 import { bySeniority, hashText, isUp, type DownReason, type NodeInfo } from '@nest-cluster/protocol';
-import { isValue, StoreValue } from '../../planes/index.js';
+import { isValue } from '../../wire/codecs/value-check.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ApplicationChange, ApplicationValue } from '../../ports/store-provider.js';
 import type { ClusterBus } from '../bus/cluster-bus.js';

@@ -1,6 +1,6 @@
 import { Injectable, Logger, Module, type Type } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
-import type { ControlPlaneConfig } from '../../planes/index.js';
+import type { ControlPlaneConfig } from '../../planes/control-plane/config.js';
 import { ClusterLeadership } from '../leadership/cluster-leadership.js';
 import { ClusterModule } from '../cluster.module.js';
 import { ClusterStore } from '../store/cluster-store.js';

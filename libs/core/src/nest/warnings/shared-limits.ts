@@ -6,7 +6,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { isObserver, type Incarnation } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
-import { EphemeralEntries, type EphemeralSpace, type SeenEntry } from '../../planes/index.js';
+import {
+  EphemeralEntries,
+  type EphemeralSpace,
+  type SeenEntry,
+} from '../../planes/ephemeral/ephemeral-entries.js';
 import type { Runtime } from '../../ports/runtime.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { RESOLVED_OPTIONS, RUNTIME } from '../tokens.js';

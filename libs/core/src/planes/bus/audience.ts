@@ -2,7 +2,9 @@
  * Tells the receiver of a message which other nodes get it (L14). A frame carries a mark before its messages, and a further one wherever
  * a message does not continue the one before. The library's own messages have no audience, and neither have those of a node of 0.9.0.
  */
-import { encodeValue, joinParts, StoreValue, type BusMessageOf } from '../../wire/index.js';
+import { encodeValue, joinParts } from '../../wire/codecs/value-encoder.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
+import type { BusMessageOf } from '../../wire/codecs/bus-format.js';
 import { AUDIENCE_TOPIC } from './own-topics.js';
 
 /** `others` leaves out the sender. `serial` counts the messages that the sender has published, and is 0 for one to a single node. */

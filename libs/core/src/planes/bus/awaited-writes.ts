@@ -3,7 +3,8 @@
  * with the writes. A frame of the bus carries these numbers before its messages.
  */
 import type { Incarnation } from '@nest-cluster/protocol';
-import { encodeValue, type BusMessageOf } from '../../wire/index.js';
+import { encodeValue } from '../../wire/codecs/value-encoder.js';
+import type { BusMessageOf } from '../../wire/codecs/bus-format.js';
 import { WRITES_TOPIC } from './own-topics.js';
 
 export interface WriteCounter {

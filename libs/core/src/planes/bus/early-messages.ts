@@ -3,7 +3,8 @@
  * message. Otherwise a script that publishes right after its start would reach no node.
  */
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
-import { joinParts, type BusMessageOf } from '../../wire/index.js';
+import { joinParts } from '../../wire/codecs/value-encoder.js';
+import type { BusMessageOf } from '../../wire/codecs/bus-format.js';
 
 const MESSAGES_MAX = 10_000;
 const BYTES_MAX = 4 * 1_048_576;

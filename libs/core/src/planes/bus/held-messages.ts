@@ -4,7 +4,9 @@
  */
 import { Fifo, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
-import { joinParts, StoreValue, type BusMessage } from '../../wire/index.js';
+import { joinParts } from '../../wire/codecs/value-encoder.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
+import type { BusMessage } from '../../wire/codecs/bus-format.js';
 import { isWriteMark, type AwaitedWrites, type WriteMark } from './awaited-writes.js';
 
 /** Longest wait, in milliseconds. It leaves time for the answer to a request with the default timeout. */

@@ -5,7 +5,7 @@
  */
 import { ClusterError, Fifo, TransientMap, type Incarnation, type NodeInfo } from '@nest-cluster/protocol';
 import { asError, codeOf, isPromiseLike, describeError } from '../../ports/unknown-value.js';
-import type { Failure } from '../../wire/index.js';
+import type { Failure } from '../../wire/codecs/bus-format.js';
 import type { Received } from './received.js';
 import { RequestRefusal, type TopicHandler } from './topic-handlers.js';
 

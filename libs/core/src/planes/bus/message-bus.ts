@@ -5,16 +5,11 @@
  */
 import { ClusterError, type Incarnation, type NodeEvent, type NodeInfo } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import {
-  encodeBody,
-  joinParts,
-  readBusFrame,
-  StoreValue,
-  type BusMessage,
-  type BusMessageOf,
-  type EncodedParts,
-  type RequestRoute,
-} from '../../wire/index.js';
+import { encodeBody } from '../../wire/codecs/body.js';
+import { joinParts, type EncodedParts } from '../../wire/codecs/value-encoder.js';
+import { readBusFrame } from '../../wire/codecs/bus-reader.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
+import type { BusMessage, BusMessageOf, RequestRoute } from '../../wire/codecs/bus-format.js';
 import type { ChannelListener, Links } from '../data-plane/links.js';
 import { FrameAudience, ONE_NODE, type AddressedMessage, type Audience } from './audience.js';
 import type { AwaitedWrites } from './awaited-writes.js';

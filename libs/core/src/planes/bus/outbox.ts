@@ -5,7 +5,9 @@
  */
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { Cancel, Runtime } from '../../ports/runtime.js';
-import { BusFrameWriter, VERSIONS, type BusMessage, type BusMessageOf } from '../../wire/index.js';
+import { BusFrameWriter } from '../../wire/codecs/bus-writer.js';
+import { VERSIONS } from '../../wire/versions.js';
+import type { BusMessage, BusMessageOf } from '../../wire/codecs/bus-format.js';
 import type { Channel } from '../data-plane/links.js';
 import { FrameAudience, type AddressedMessage } from './audience.js';
 import type { AwaitedWrites } from './awaited-writes.js';

@@ -7,7 +7,8 @@ import { ClusterError, TransientMap, type Incarnation, type NodeInfo } from '@ne
 import type { Durations } from '../../ports/durations.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { asError } from '../../ports/unknown-value.js';
-import { StoreValue, type Failure } from '../../wire/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
+import type { Failure } from '../../wire/codecs/bus-format.js';
 import { DeadlineTimer } from '../deadline-timer.js';
 import { Samples } from '../samples.js';
 import type { TakePart } from './stream-reader.js';

@@ -1,6 +1,7 @@
 /** A message or request for a handler. Body and signal are created on first access. */
 import type { NodeInfo } from '@nest-cluster/protocol';
-import { StoreValue, type RequestRoute } from '../../wire/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
+import type { RequestRoute } from '../../wire/codecs/bus-format.js';
 import type { Audience } from './audience.js';
 import { StreamWriter, type Stream, type StreamCaller } from './stream-writer.js';
 

@@ -3,7 +3,7 @@
  * nodes. Nodes announce their topics by ephemeral entries.
  */
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
-import type { FailureCode } from '../../wire/index.js';
+import type { FailureCode } from '../../wire/codecs/bus-format.js';
 import type { EphemeralEntries, EphemeralSpace } from '../ephemeral/ephemeral-entries.js';
 import { OBSERVED_TOPIC } from './own-topics.js';
 import type { Received } from './received.js';

@@ -2,7 +2,7 @@
 import { onDirectory, type Address, type NodeInfo, type NodeName } from '@nest-cluster/protocol';
 import { contactPoint, parseContactPoint } from '../../ports/contact-point.js';
 import type { ControlPlaneConfig } from './config.js';
-import { VERSIONS } from '../../wire/index.js';
+import { VERSIONS } from '../../wire/versions.js';
 import { runtimeOf } from '../../ports/runtime.js';
 import { drawIncarnation } from '../../nest/node/incarnation-draws.js';
 import { BEHIND_ALL } from '../../ports/priority.js';

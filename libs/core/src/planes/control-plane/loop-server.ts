@@ -2,7 +2,7 @@
 import { ClusterError } from '@nest-cluster/protocol';
 import { messageOf } from '../../ports/unknown-value.js';
 import type { Transport } from '../../ports/transport.js';
-import { createTcpTransport } from '../../wire/index.js';
+import { createTcpTransport } from '../../wire/links/tcp-transport.js';
 import type { LoopPort } from './loop-port.js';
 import type { ControlPlaneConfig } from './config.js';
 import { ControlLoop } from './control-loop.js';

@@ -15,7 +15,8 @@ import {
 import type { ClusterView } from '../../ports/control-plane.js';
 import { NODE_RUNTIME, type Runtime } from '../../ports/runtime.js';
 import type { Transport } from '../../ports/transport.js';
-import { linkVersion, RenewalCodec } from '../../wire/index.js';
+import { linkVersion } from '../../wire/versions.js';
+import { RenewalCodec } from '../../wire/codecs/renewal-codec.js';
 import type { LeaseCell } from './lease-cell.js';
 import { Stepper } from '../machine-driver.js';
 

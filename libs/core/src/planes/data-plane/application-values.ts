@@ -1,7 +1,7 @@
 /** Converts values and changes of the replica for the application. */
 import { ClusterError, type StoreChange, type StoredValue } from '@nest-cluster/protocol';
 import type { ApplicationChange } from '../../ports/store-provider.js';
-import { StoreValue } from '../../wire/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 
 export function applicationChange(change: StoreChange): ApplicationChange {
   const { key, local, time } = change;

@@ -1,6 +1,6 @@
 /** Binds the transport of a data plane: TCP, unless the configuration provides another. */
 import type { Transport } from '../../ports/transport.js';
-import { createTcpTransport } from '../../wire/index.js';
+import { createTcpTransport } from '../../wire/links/tcp-transport.js';
 import type { DataPlaneConfig } from './config.js';
 import { WINDOW_BYTES } from './links.js';
 

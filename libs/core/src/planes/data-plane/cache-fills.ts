@@ -13,7 +13,7 @@ import {
 } from '@nest-cluster/protocol';
 import { CacheRefusal } from '../../ports/cache-refusal.js';
 import type { Runtime } from '../../ports/runtime.js';
-import { StoreValue } from '../../wire/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import type { ReplicaDriver } from './replica-driver.js';
 import type { ReplicaRequests } from './replica-requests.js';
 

@@ -3,7 +3,7 @@
  * channel delays another by at most one frame (start-time fair queueing, Goyal, Vin, Cheng 1996).
  */
 import { Fifo } from '@nest-cluster/protocol';
-import type { ChannelName } from '../../wire/index.js';
+import type { ChannelName } from '../../wire/codecs/channels.js';
 
 interface Queue {
   readonly channel: ChannelName;

@@ -1,7 +1,7 @@
 /** Runs a state machine over its channel: messages go to the links, all other effects to the owner. */
 import type { Incarnation } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import type { ChannelName } from '../../wire/index.js';
+import type { ChannelName } from '../../wire/codecs/channels.js';
 import type { Links } from './links.js';
 import { MachineChannel, type LinkInput, type MessageCodec } from './machine-channel.js';
 import { MachineDriver, type Driven, type MachineDriverOwner } from '../machine-driver.js';

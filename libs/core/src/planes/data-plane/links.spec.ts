@@ -1,7 +1,7 @@
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import { NODE_RUNTIME } from '../../ports/runtime.js';
 import type { Transport, TransportListener } from '../../ports/transport.js';
-import { CHANNELS, LINK_FRAMES } from '../../wire/index.js';
+import { CHANNELS, LINK_FRAMES } from '../../wire/codecs/channels.js';
 import { Links, type ChannelListener } from './links.js';
 import { MachineChannel } from './machine-channel.js';
 

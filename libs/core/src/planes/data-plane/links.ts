@@ -12,7 +12,8 @@ import {
   type Transport,
   type TransportListener,
 } from '../../ports/transport.js';
-import { channelOf, LINK_FRAMES, linkVersion, VERSIONS, type ChannelName } from '../../wire/index.js';
+import { channelOf, LINK_FRAMES, type ChannelName } from '../../wire/codecs/channels.js';
+import { linkVersion, VERSIONS } from '../../wire/versions.js';
 import { FairQueue } from './fair-queue.js';
 import { LinkWatch, type WatchedLink } from './link-watch.js';
 import { PeerDialer } from './peer-dialer.js';

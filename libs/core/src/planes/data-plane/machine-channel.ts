@@ -4,7 +4,7 @@
  */
 import type { Incarnation, NodeInfo } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import type { ChannelName } from '../../wire/index.js';
+import type { ChannelName } from '../../wire/codecs/channels.js';
 import type { Channel, Links } from './links.js';
 import type { Backpressure } from './backpressure.js';
 import { PacedSender } from './paced-sender.js';

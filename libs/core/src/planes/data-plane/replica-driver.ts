@@ -15,15 +15,12 @@ import {
   type Voting,
 } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import {
-  decodeStoreMessage,
-  decodeStoreRows,
-  encodeStoreMessage,
-  encodeStoreRows,
-  encodeValue,
-  VALUE_BYTES_CAP,
-  type StoreBounds,
-} from '../../wire/index.js';
+import { decodeStoreMessage } from '../../wire/codecs/store-reader.js';
+import { decodeStoreRows, encodeStoreRows } from '../../wire/codecs/store-rows.js';
+import { encodeStoreMessage } from '../../wire/codecs/store-writer.js';
+import { encodeValue } from '../../wire/codecs/value-encoder.js';
+import { VALUE_BYTES_CAP } from '../../wire/codecs/value-format.js';
+import type { StoreBounds } from '../../wire/codecs/store-format.js';
 import type { DiskHandle, DiskWriter } from '../disk/disk-handle.js';
 import type { Links } from './links.js';
 import { LinkedMachine } from './linked-machine.js';

@@ -10,7 +10,8 @@ import {
   type StoreOptions,
 } from '@nest-cluster/protocol';
 import type { Durations } from '../../ports/durations.js';
-import { checkKey, StoreValue } from '../../wire/index.js';
+import { checkKey } from '../../wire/codecs/store-key.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import type { Runtime } from '../../ports/runtime.js';
 import { HeldWrites } from './held-writes.js';
 import { PendingWrites } from './pending-writes.js';

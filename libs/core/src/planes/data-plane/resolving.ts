@@ -6,7 +6,7 @@
 import { textOf, wallOf, type Resolver } from '@nest-cluster/protocol';
 import type { ConflictingWrite, ResolveConflict } from '../../ports/store-provider.js';
 import { synchronous } from '../../ports/unknown-value.js';
-import { encodeValue } from '../../wire/index.js';
+import { encodeValue } from '../../wire/codecs/value-encoder.js';
 import { applicationValue } from './application-values.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 

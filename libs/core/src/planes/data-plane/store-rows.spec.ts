@@ -1,7 +1,7 @@
 // Disks have these rows. If a test fails, restore the format, or the hash that the digest uses.
 import { createReplica, STORE_DEFAULTS, type NodeInfo } from '@nest-cluster/protocol';
 import type { DiskRow } from '../../ports/disk.js';
-import { decodeStoreRows, encodeStoreRows } from '../../wire/index.js';
+import { decodeStoreRows, encodeStoreRows } from '../../wire/codecs/store-rows.js';
 
 const replica = (name: string) => ({ name, incarnation: name.repeat(32), generation: 0 });
 

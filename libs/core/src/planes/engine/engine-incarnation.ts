@@ -12,7 +12,7 @@ import {
 } from '@nest-cluster/protocol';
 import type { EngineConnection } from '../../ports/cluster-engine.js';
 import type { Runtime } from '../../ports/runtime.js';
-import { StoreValue } from '../../wire/index.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { MessageBus, type MessageBusConfig } from '../bus/message-bus.js';
 import { flushed } from '../data-plane/flush.js';
 import { isStoreKey, type EphemeralEntries } from '../ephemeral/ephemeral-entries.js';

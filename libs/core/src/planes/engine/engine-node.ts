@@ -13,7 +13,7 @@ import { orAborted } from '../../ports/abort.js';
 import { inCleanContext } from '../../ports/clean-context.js';
 import type { ClusterView, ControlPlaneCounters, ControlPlaneListener } from '../../ports/control-plane.js';
 import type { LeaseServer } from '../../ports/lease-register.js';
-import { VERSIONS } from '../../wire/index.js';
+import { VERSIONS } from '../../wire/versions.js';
 import type { Membership } from '../backend.js';
 import type { MessageBus } from '../bus/message-bus.js';
 import type { AccessListener } from './engine-access.js';

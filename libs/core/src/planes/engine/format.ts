@@ -12,7 +12,7 @@ import {
   type QueueWish,
 } from '@nest-cluster/protocol';
 import { isRecord } from '../../ports/unknown-value.js';
-import { isValue } from '../../wire/index.js';
+import { isValue } from '../../wire/codecs/value-check.js';
 
 const FORMAT = 1;
 

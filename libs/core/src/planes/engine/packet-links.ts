@@ -12,7 +12,9 @@ import {
   type PacketChannel,
   type QueueWish,
 } from '@nest-cluster/protocol';
-import { hasBusMessage, VERSIONS, type BusMessage } from '../../wire/index.js';
+import { hasBusMessage } from '../../wire/codecs/bus-reader.js';
+import { VERSIONS } from '../../wire/versions.js';
+import type { BusMessage } from '../../wire/codecs/bus-format.js';
 import { isHousekeeping } from '../bus/own-topics.js';
 import type { Channel, ChannelListener } from '../data-plane/links.js';
 import { MachineDriver } from '../machine-driver.js';

@@ -1,7 +1,9 @@
 /** Two nodes of 0.2.0 have sent these packets through PostgreSQL. Never change the file. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { joinParts, readBusFrame, StoreValue } from '../../wire/index.js';
+import { joinParts } from '../../wire/codecs/value-encoder.js';
+import { readBusFrame } from '../../wire/codecs/bus-reader.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import { decodePacket } from './format.js';
 
 it('opens the messages of 0.2.0 whole, also one in several packets', () => {

@@ -10,7 +10,7 @@ import type {
   NodeEvent,
 } from '@nest-cluster/protocol';
 import type { Runtime } from '../../ports/runtime.js';
-import { decodeEphemeral, encodeEphemeral } from '../../wire/index.js';
+import { decodeEphemeral, encodeEphemeral } from '../../wire/codecs/ephemeral-codec.js';
 import { LinkedMachine } from '../data-plane/linked-machine.js';
 import type { Driven } from '../machine-driver.js';
 import type { Links } from '../data-plane/links.js';

@@ -13,7 +13,8 @@ import {
   type NodeEvent,
   type NodeInfo,
 } from '@nest-cluster/protocol';
-import { EPHEMERAL_VALUE_BYTES_MAX, StoreValue } from '../../wire/index.js';
+import { EPHEMERAL_VALUE_BYTES_MAX } from '../../wire/codecs/ephemeral-codec.js';
+import { StoreValue } from '../../wire/codecs/store-value.js';
 import type { WriteCounter } from '../bus/awaited-writes.js';
 import { EphemeralDriver } from './ephemeral-driver.js';
 import type { MachineLife, PlaneMachine } from '../data-plane/plane-machine.js';

@@ -10,7 +10,8 @@ import type {
 } from '@nest-cluster/protocol';
 import type { StoreTime } from '../../ports/store-time.js';
 import type { Runtime } from '../../ports/runtime.js';
-import { decodeRegisters, encodeRegisters } from '../../wire/index.js';
+import { decodeRegisters } from '../../wire/codecs/register-reader.js';
+import { encodeRegisters } from '../../wire/codecs/register-writer.js';
 import { LinkedMachine } from '../data-plane/linked-machine.js';
 import type { Links } from '../data-plane/links.js';
 import type { DiskHandle, DiskWriter } from '../disk/disk-handle.js';

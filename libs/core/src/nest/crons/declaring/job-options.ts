@@ -7,7 +7,7 @@ import {
   type MissedTicks,
   type Timing,
 } from '@nest-cluster/protocol';
-import { checkKey } from '../../../planes/index.js';
+import { checkKey } from '../../../wire/codecs/store-key.js';
 import { flagOf } from '../../../ports/typed-value.js';
 import {
   invalidOption,

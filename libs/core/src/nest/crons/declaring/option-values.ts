@@ -1,6 +1,6 @@
 /** Reads the names, numbers and times that the options of jobs and the calls for schedules have in common. */
 import { ClusterError } from '@nest-cluster/protocol';
-import { checkKey } from '../../../planes/index.js';
+import { checkKey } from '../../../wire/codecs/store-key.js';
 import { choiceOf, namesMonths, numberOf, unquoted } from '../../../ports/typed-value.js';
 import { invalidOption, isUnset, readMs } from '../../options/call-options.js';
 import { zoneOfOffset } from '../timing/cron-expression.js';

@@ -1,6 +1,6 @@
 /** The list that `scheduleMany()` takes, and the error for one that was stored in part. */
 import { ClusterError } from '@nest-cluster/protocol';
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { messageOf } from '../../../ports/unknown-value.js';
 import { invalidOption } from '../../options/call-options.js';
 import { LARGE_DATA_BYTES_MAX } from '../storing/keys-and-encoding.js';

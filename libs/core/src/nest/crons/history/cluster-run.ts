@@ -1,6 +1,6 @@
 /** What applications ask of the history of runs, and what they get. */
 import { RUN_RESULTS, STORE_DEFAULTS, type EndedRun, type EndedRunResult } from '@nest-cluster/protocol';
-import { checkKey } from '../../../planes/index.js';
+import { checkKey } from '../../../wire/codecs/store-key.js';
 import { firstRunIdAt } from '../../../ports/run-log.js';
 import { flagOption, invalidOption, isUnset, noteUnknown } from '../../options/call-options.js';
 import { choice, instantOf, whole } from '../declaring/option-values.js';

@@ -5,7 +5,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
 import { Subject } from 'rxjs';
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { repeatOnConflict } from '../../../ports/repeat-on-conflict.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import { Decisions } from '../../coordination/decisions.js';

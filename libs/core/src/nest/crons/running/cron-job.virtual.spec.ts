@@ -6,7 +6,7 @@ import {
   type Register,
   type RegisterOperation,
 } from '@nest-cluster/protocol';
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import type { LeaderAttempt } from '../../leadership/node-leadership.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import { NODE_RUNTIME } from '../../../ports/runtime.js';

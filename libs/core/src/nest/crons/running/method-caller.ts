@@ -7,7 +7,7 @@ import {
   type Placement,
   type SchedulerEffect,
 } from '@nest-cluster/protocol';
-import { Samples } from '../../../planes/index.js';
+import { Samples } from '../../../planes/samples.js';
 import { endOf } from '../../application-call.js';
 import { currentWork, endFence, runTick, runWork, watchSignalUse } from '../../leadership/current-work.js';
 import type { LeaderWork } from '../../leadership/leader-term.js';

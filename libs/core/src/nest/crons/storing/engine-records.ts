@@ -1,6 +1,7 @@
 /** The records in the engine that keeps the store. Revisions of the engine are negated, so they differ from those of registers. */
 import { STORE_DEFAULTS } from '@nest-cluster/protocol';
-import { isValue, StoreValue } from '../../../planes/index.js';
+import { isValue } from '../../../wire/codecs/value-check.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import type { StoreEngineEntry } from '../../../ports/store-engine.js';
 import { isConditionFailure } from '../../store/conditional-store.js';
 import type { RecordListener, RecordStore, Written } from './record-store.js';

@@ -7,7 +7,8 @@ import {
   type CronRecord,
   type JobRegister,
 } from '@nest-cluster/protocol';
-import { checkKey, StoreValue } from '../../../planes/index.js';
+import { checkKey } from '../../../wire/codecs/store-key.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { isRecord, messageOf } from '../../../ports/unknown-value.js';
 import { ClusterClock } from '../../coordination/cluster-clock.js';
 import type { Existing, Forecast, Outcome } from '../../store/backup/backup-options.js';

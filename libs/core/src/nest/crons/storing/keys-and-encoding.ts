@@ -10,7 +10,7 @@ import {
   type Register,
   type RegisterOperation,
 } from '@nest-cluster/protocol';
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import { SCHEDULE_DATA_BYTES } from '../../options/defaults.js';
 

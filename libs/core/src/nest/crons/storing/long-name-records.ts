@@ -3,7 +3,7 @@
  */
 import { hash } from 'node:crypto';
 import type { CronRecord } from '@nest-cluster/protocol';
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { repeatOnConflict } from '../../../ports/repeat-on-conflict.js';
 import { isRecord } from '../../../ports/unknown-value.js';
 import { EngineRecords, fitsInEngine } from './engine-records.js';

@@ -1,7 +1,7 @@
 import { Logger, Module } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import type { Address } from '@nest-cluster/protocol';
-import { MemoryNetwork } from '../../../planes/index.js';
+import { MemoryNetwork } from '../../../planes/memory-network.js';
 import type { ControlPlaneCounters } from '../../../ports/control-plane.js';
 import { ClusterModule } from '../../cluster.module.js';
 import { turn } from '../../fakes.fixture.js';

@@ -1,7 +1,10 @@
 /** Opens the disk of this node, loads it before each incarnation, reports its failures (R5), and closes it. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, hasSeat } from '@nest-cluster/protocol';
-import { directoryIn, DiskDriver, onlyPnp, votersIn, type DiskHandle } from '../../../planes/index.js';
+import { directoryIn, votersIn } from '../../../planes/registers/register-rows.js';
+import { DiskDriver } from '../../../planes/disk/disk-driver.js';
+import { onlyPnp } from '../../../planes/control-plane/node-options.js';
+import type { DiskHandle } from '../../../planes/disk/disk-handle.js';
 import type { DiskDone, DiskLoad, LaterData } from '../../../ports/disk.js';
 import type { Cancel, Runtime } from '../../../ports/runtime.js';
 import type { OtherCluster } from '../../../ports/store-provider.js';

@@ -1,7 +1,8 @@
 /** Reports decisions that are blocked or lost, and remembers the last losses for operators (V5). */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Conflict, Loss } from '@nest-cluster/protocol';
-import { StoreValue, Registers } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
+import { Registers } from '../../../planes/registers/registers.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { EventDispatcher } from '../../events/event-dispatcher.js';
 import { OWN_EVENTS, RESOLVED_OPTIONS, RUNTIME } from '../../tokens.js';

@@ -4,7 +4,8 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError, isUp, voterIdAmong, type NodeName, type RegisterStatus } from '@nest-cluster/protocol';
-import { Registers, type VoterNews } from '../../../planes/index.js';
+import { Registers } from '../../../planes/registers/registers.js';
+import type { VoterNews } from '../../../planes/registers/register-driver.js';
 import type { ClusterView } from '../../../ports/control-plane.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { MainLeadership } from '../../leadership/main-leadership.js';

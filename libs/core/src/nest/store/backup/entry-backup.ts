@@ -9,7 +9,8 @@ import {
   STORE_DEFAULTS,
   storedBytes,
 } from '@nest-cluster/protocol';
-import { checkKey, StoreValue } from '../../../planes/index.js';
+import { checkKey } from '../../../wire/codecs/store-key.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { inSlices } from '../../../ports/in-slices.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import { STORE_RUNTIME } from '../../tokens.js';

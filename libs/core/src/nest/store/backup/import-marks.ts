@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { RegisterOperation } from '@nest-cluster/protocol';
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { inBackground, type Runtime } from '../../../ports/runtime.js';
 import { Decisions } from '../../coordination/decisions.js';
 import { attempt } from '../../node/attempt.js';

@@ -1,4 +1,4 @@
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { toJson } from './json-value.js';
 import { RecordSplitter, type RecordText } from './record-splitter.js';
 

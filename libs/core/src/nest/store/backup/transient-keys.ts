@@ -1,7 +1,7 @@
 /** Entries that are only right at the time of their write. A restore would bring back an outdated price, or undo a logout (R8). */
 import { Inject, Injectable } from '@nestjs/common';
 import { RATE_PREFIX, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
-import { EphemeralEntries, type EphemeralSpace } from '../../../planes/index.js';
+import { EphemeralEntries, type EphemeralSpace } from '../../../planes/ephemeral/ephemeral-entries.js';
 import type { EntryItem } from './export-file.js';
 
 /** The locks of `@nestjs/locks`. An import would take them from their owners, so no option includes them. */

@@ -1,6 +1,6 @@
 /** Requests of this node to the system that keeps the entries: limits, timeouts, errors, and counters. */
 import { ClusterError, TransientMap } from '@nest-cluster/protocol';
-import { Samples } from '../../../planes/index.js';
+import { Samples } from '../../../planes/samples.js';
 import type { StoreEngine, StoreEngineResult } from '../../../ports/store-engine.js';
 import type { DataKind, StoreCounters, StoreProviderListener } from '../../../ports/store-provider.js';
 import { codeOf, messageOf } from '../../../ports/unknown-value.js';

@@ -1,4 +1,4 @@
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { EngineWrite } from './engine-write.js';
 import { encodeRecord } from './entry-record.js';
 

@@ -1,5 +1,5 @@
 /** Clusters have stored these bytes. A change needs a new format, and both must stay readable. */
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { encodeRecord, entryOf } from './entry-record.js';
 
 const VALUE = {

@@ -3,7 +3,8 @@
  * fourth field of 1 says that the write had no condition.
  */
 import { ClusterError } from '@nest-cluster/protocol';
-import { isValue, StoreValue } from '../../../planes/index.js';
+import { isValue } from '../../../wire/codecs/value-check.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import type { ApplicationValue } from '../../../ports/store-provider.js';
 import type { StoreEngineEntry } from '../../../ports/store-engine.js';
 import { maskKey } from '../../../ports/secret-keys.js';

@@ -1,4 +1,4 @@
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import { NODE_RUNTIME } from '../../../ports/runtime.js';
 import type { StoreEngine, StoreEngineEntry } from '../../../ports/store-engine.js';
 import { encodeRecord, entryOf } from './entry-record.js';

@@ -12,7 +12,9 @@ import {
   type RecoveryMode,
   type StoreStatus,
 } from '@nest-cluster/protocol';
-import { checkKey, StoreValue, type AwaitedWrites } from '../../../planes/index.js';
+import { checkKey } from '../../../wire/codecs/store-key.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
+import type { AwaitedWrites } from '../../../planes/bus/awaited-writes.js';
 import type { StoreEngine, StoreEngineEntry, StoreEngineHead } from '../../../ports/store-engine.js';
 import type {
   ApplicationValue,

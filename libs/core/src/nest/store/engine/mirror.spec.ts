@@ -1,4 +1,4 @@
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import type { ApplicationChange } from '../../../ports/store-provider.js';
 import { decodeRecord, encodeRecord } from './entry-record.js';
 import { Mirror } from './mirror.js';

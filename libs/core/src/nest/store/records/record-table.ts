@@ -1,7 +1,8 @@
 /** The records of an engine as conditional entries: requests with deadlines, errors for applications, and the versions that this node saw last. */
 import { LRUCache } from 'lru-cache';
 import { ClusterError, WEB_SESSION_PREFIX } from '@nest-cluster/protocol';
-import { isValue, StoreValue } from '../../../planes/index.js';
+import { isValue } from '../../../wire/codecs/value-check.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import type { EngineRecords, EngineRecordWrite } from '../../../ports/engine-records.js';
 import type { Runtime } from '../../../ports/runtime.js';
 import type { CurrentEntry } from '../../../ports/store-provider.js';

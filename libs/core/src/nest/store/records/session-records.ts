@@ -4,7 +4,7 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import { invariant } from '@nest-cluster/protocol';
-import { StoreValue } from '../../../planes/index.js';
+import { StoreValue } from '../../../wire/codecs/store-value.js';
 import type { EngineRecords } from '../../../ports/engine-records.js';
 import { inBatches } from '../../../ports/in-slices.js';
 import { Once } from '../../../ports/once.js';

@@ -1,5 +1,9 @@
 /** The numbers of the indexed schedules. One node, usually the leader, counts them and deletes what is over its limit (Q6). All nodes see its numbers. */
-import type { EphemeralEntries, EphemeralSpace, SeenEntry } from '../../../../planes/index.js';
+import type {
+  EphemeralEntries,
+  EphemeralSpace,
+  SeenEntry,
+} from '../../../../planes/ephemeral/ephemeral-entries.js';
 import { answerWithin } from '../../../../ports/abort.js';
 import type { DueQuery, ScheduleCounts } from '../../../../ports/schedule-index.js';
 import { TextLogger } from '../../../text-logger.js';

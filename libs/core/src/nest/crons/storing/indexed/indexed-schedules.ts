@@ -1,7 +1,7 @@
 /** Connects the index of the schedules with the life of this node: when it switches, what it reads regularly, and what it reports. */
 import { Inject, Injectable } from '@nestjs/common';
 import { ClusterError } from '@nest-cluster/protocol';
-import { EphemeralEntries } from '../../../../planes/index.js';
+import { EphemeralEntries } from '../../../../planes/ephemeral/ephemeral-entries.js';
 import { inBackground, onGrid, type Cancel, type Runtime } from '../../../../ports/runtime.js';
 import type { ScheduleIndex, ScheduleWrite } from '../../../../ports/schedule-index.js';
 import { messageOf } from '../../../../ports/unknown-value.js';
