@@ -68,7 +68,7 @@ const CORE_ROOMS = {
   },
 };
 
-/** The folders and files of `core/src/nest`. Each imports only those before it, also for types. Other files come first. */
+/** The folders and files of `core/src/support`. Each imports only those before it, also for types. Other files come first. */
 const NEST_ORDER = [
   'host',
   'tracing',
@@ -102,7 +102,7 @@ const NEST_ORDER = [
   'index',
 ];
 
-/** The folders of `nest/crons`. Each imports only those before it. The files beside them combine the folders, so they come last. */
+/** The folders of `jobs`. Each imports only those before it. The files beside them combine the folders, so they come last. */
 const CRONS_ORDER = ['timing', 'storing', 'declaring', 'placing', 'history', 'running', 'reporting', '*.ts'];
 
 /** Packages that applications of core may lack. Only their types are imported. */

@@ -4,7 +4,7 @@ import { build } from 'esbuild';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-const FILE = 'ports/bundled-libraries.js';
+const FILE = 'support/bundled-libraries.js';
 const LIBRARIES = ['@exodus/bytes', 'parse-duration'];
 
 /** @param {string} root @returns {Promise<void>} */

@@ -36,7 +36,7 @@ const usualRequire = {
 const NODES = 'computing deploy limited loaded replica session spread users worker';
 /** A bundle looks for these in its own folder. */
 const WORKERS = [
-  'libs/core/dist/planes/control-plane/nest-cluster-worker.js',
+  'libs/core/dist/mesh/control-plane/nest-cluster-worker.js',
   'libs/disk/dist/nest-cluster-disk-worker.js',
 ];
 /** A node loads only the driver of its own engine. */

@@ -38,7 +38,7 @@ function textOf(folder) {
 /** Many names are computed, so this records what the code reads. */
 async function settings(load) {
   const { resolveOptions } = await load('core/dist/internal.js');
-  const { OptionReader } = await load('core/dist/nest/options/option-reader.js');
+  const { OptionReader } = await load('core/dist/options/option-reader.js');
   const names = [];
   const at = Reflect.get(OptionReader.prototype, 'at');
   OptionReader.prototype.at = function (option, variable) {

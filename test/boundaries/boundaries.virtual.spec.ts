@@ -13,17 +13,17 @@ const IMPURE = 'protocol must not use a clock, random numbers or the environment
 
 describe('boundaries', () => {
   it.each([
-    ["import type { A } from '../store/a.js';", 'nest/events comes before nest/store'],
-    ["import type { A } from '../cluster.js';", 'nest/events comes before nest/cluster'],
-    ["declare module '../store/a.js' {}", 'nest/events comes before nest/store'],
-    ["import '../shards/a.js';", 'nest/shards needs a place'],
+    ["import type { A } from '../store/a.js';", 'node/events comes before nest/store'],
+    ["import type { A } from '../cluster.js';", 'node/events comes before nest/cluster'],
+    ["declare module '../store/a.js' {}", 'node/events comes before nest/store'],
+    ["import '../shards/a.js';", 'support/shards needs a place'],
   ])('keep the Nest layer in one direction: %s', (text, rule) => {
-    expect(broken('libs/core/src/nest/events/a.ts', text)).toEqual([expect.stringContaining(rule)]);
+    expect(broken('libs/core/src/node/events/a.ts', text)).toEqual([expect.stringContaining(rule)]);
   });
 
   it('find a circle of types', () => {
     const files = ['ab', 'bc', 'ca'].map(([from, to]) => ({
-      path: `libs/core/src/nest/store/${from}.ts`,
+      path: `libs/core/src/store/${from}.ts`,
       text: `import type { A } from './${to}.js';`,
     }));
     expect(violations(files, declared)).toMatchObject([
@@ -52,36 +52,36 @@ describe('boundaries', () => {
       "import './store/b.js';",
       'combine the machines',
     ],
-    ['ports: no Node', 'libs/core/src/ports/a.ts', "import 'node:net';", 'core/ports must not use Node'],
-    ['ports: no room', 'libs/core/src/ports/a.ts', "import '../wire/b.js';", 'no other folder'],
+    ['ports: no Node', 'libs/core/src/support/a.ts', "import 'node:net';", 'core/ports must not use Node'],
+    ['ports: no room', 'libs/core/src/support/a.ts', "import '../wire/b.js';", 'no other folder'],
     [
       'ports: types',
-      'libs/core/src/ports/a.ts',
+      'libs/core/src/support/a.ts',
       "import { x } from '@nest-cluster/protocol';",
       'only import types',
     ],
     [
       'wire: no engine',
-      'libs/core/src/wire/a.ts',
+      'libs/core/src/codecs/a.ts',
       "import '../planes/b.js';",
       'core/wire may import core/ports',
     ],
     [
       'wire: no nest',
-      'libs/core/src/wire/a.ts',
+      'libs/core/src/codecs/a.ts',
       "import '@nestjs/common';",
       'core/wire may import no package',
     ],
     [
       'nest: types',
-      'libs/core/src/nest/a.ts',
+      'libs/core/src/support/a.ts',
       "import { trace } from '@opentelemetry/api';",
       'only import types',
     ],
-    ['planes: no nest', 'libs/core/src/planes/a.ts', "import '../nest/b.js';", 'core/ports, core/wire'],
+    ['planes: no nest', 'libs/core/src/support/a.ts', "import '../nest/b.js';", 'core/ports, core/wire'],
     [
       'engine: no package',
-      'libs/core/src/planes/a.ts',
+      'libs/core/src/support/a.ts',
       "import 'rxjs';",
       'core/planes may import no package',
     ],
@@ -94,20 +94,20 @@ describe('boundaries', () => {
     ['strategies: ports', 'libs/core/src/strategies/dns/a.ts', "import '../../planes/b.js';", 'core/ports'],
     [
       'nest: no wire',
-      'libs/core/src/nest/a.ts',
+      'libs/core/src/support/a.ts',
       "import '../wire/b.js';",
       'core/nest may import core/planes',
     ],
     ['no stray room', 'libs/core/src/util/a.ts', '', 'core has no folder util'],
     [
       'core: no other lib',
-      'libs/core/src/nest/a.ts',
+      'libs/core/src/support/a.ts',
       "import '@nest-cluster/testing';",
       'only import @nest-cluster/protocol',
     ],
     [
       'core without the kit',
-      'libs/core/src/wire/a.spec.ts',
+      'libs/core/src/codecs/a.spec.ts',
       "import '@nest-cluster/testing';",
       'only import @nest-cluster/protocol',
     ],
@@ -138,13 +138,13 @@ describe('boundaries', () => {
     ['apps by name', 'apps/demo/src/a.ts', "import '../../../libs/core/src/index.js';", 'by package name'],
     [
       'the order of the folders of jobs',
-      'libs/core/src/nest/crons/storing/a.ts',
+      'libs/core/src/jobs/storing/a.ts',
       "import '../running/b.js';",
       'crons/storing comes before crons/running',
     ],
     [
       'a folder of jobs without a place',
-      'libs/core/src/nest/crons/other/a.ts',
+      'libs/core/src/jobs/other/a.ts',
       "import '../timing/b.js';",
       'CRONS_ORDER',
     ],
@@ -190,7 +190,7 @@ describe('boundaries', () => {
     ['globalThis', "globalThis['Date'];"],
   ])('detects %s in protocol: %s', (name, text) => {
     expect(broken('libs/protocol/src/a.ts', text)).toEqual([`uses ${name}: ${IMPURE}`]);
-    expect(broken('libs/core/src/planes/a.ts', text)).toEqual([]);
+    expect(broken('libs/core/src/support/a.ts', text)).toEqual([]);
   });
 
   it.each([
@@ -206,23 +206,23 @@ describe('boundaries', () => {
     ['libs/protocol/src/store/a.spec.ts', "import 'node:fs'; import 'fast-check'; Date.now();"],
     ['libs/core/src/index.ts', "export * from './nest/module.js'; export * from './wire/codec.js';"],
     [
-      'libs/core/src/ports/a.ts',
+      'libs/core/src/support/a.ts',
       "import type { A } from '@nest-cluster/protocol'; import { type B } from '@nest-cluster/protocol';",
     ],
     [
-      'libs/core/src/wire/a.ts',
+      'libs/core/src/codecs/a.ts',
       "import { ClusterError, type B } from '@nest-cluster/protocol'; import 'node:tls';",
     ],
     [
-      'libs/core/src/planes/a.ts',
+      'libs/core/src/support/a.ts',
       "import { step } from '@nest-cluster/protocol'; import '../wire/b.js'; import '../ports/c.js';",
     ],
     ['libs/core/src/strategies/dns/a.ts', "import '../../ports/b.js'; import 'node:dns'; import './c.js';"],
     [
-      'libs/core/src/nest/a.ts',
+      'libs/core/src/support/a.ts',
       "import '@nestjs/common'; import '../strategies/dns/b.js'; import '../planes/c.js';",
     ],
-    ['libs/core/src/nest/a.spec.ts', "import '@nestjs/testing';"],
+    ['libs/core/src/support/a.spec.ts', "import '@nestjs/testing';"],
     ['libs/kubernetes/src/lease/a.fixture.ts', "import '@nest-cluster/testing';"],
     ['libs/kubernetes/src/a.ts', "import '@nest-cluster/core/internal';"],
     ['libs/testing/src/a.ts', "import '@nest-cluster/core'; import '@nest-cluster/protocol';"],

@@ -70,7 +70,7 @@ it('the home page of the site links to pages and headings that exist', () => {
   expect(links.filter((link) => isBroken('docs/index.md', link.replace(/#|$/, '.md$&')))).toEqual([]);
 });
 
-/** `core/src/wire/links/link.ts`, and behind it `framing.ts` for another file of the same folder. */
+/** `core/src/mesh/links/link.ts`, and behind it `framing.ts` for another file of the same folder. */
 function filesNamedIn(line: string): readonly string[] {
   let folder = '';
   return Array.from(

@@ -22,7 +22,7 @@ function* sources(folder = join(ROOT, 'libs')): Generator<string> {
 
 it.each([
   ['error', 'libs/protocol/src/error.ts', 'ClusterErrorCode'],
-  ['warning', 'libs/core/src/nest/warnings/warnings.ts', 'WarningCode'],
+  ['warning', 'libs/core/src/node/warnings/warnings.ts', 'WarningCode'],
 ])('has a row for each %s code', (_kind, file, type) => {
   const [union = ''] = new RegExp(`type ${type} =[^;]*`).exec(readFileSync(join(ROOT, file), 'utf8')) ?? [];
   const codes = Array.from(union.matchAll(/'(\w+)'/g), ([, code = '']) => code);

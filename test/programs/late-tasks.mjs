@@ -2,7 +2,7 @@
 import { setImmediate as yieldToLoop } from 'node:timers/promises';
 
 const { currentWork, runWork } = await import(
-  new URL('../../libs/core/dist/nest/leadership/current-work.js', import.meta.url).href
+  new URL('../../libs/core/dist/leadership/current-work.js', import.meta.url).href
 );
 const election = {};
 const collect = () => globalThis.gc();

@@ -48,7 +48,7 @@ export async function bundleProtocol(
   await build({
     entryPoints: {
       index: join(DIST, 'index.js'),
-      ...(withBus && { bus: join(DIST, CORE, 'nest/bus/bus-parts.js') }),
+      ...(withBus && { bus: join(DIST, CORE, 'messages/bus-parts.js') }),
     },
     outdir: folder,
     bundle: true,

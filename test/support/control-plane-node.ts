@@ -3,7 +3,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 
 const PROGRAM = join(__dirname, '../programs/control-plane-process.mjs');
-const PLANES = join(__dirname, '../../libs/core/dist/planes/control-plane/control-plane.js');
+const PLANES = join(__dirname, '../../libs/core/dist/mesh/control-plane/control-plane.js');
 
 export interface Told {
   readonly at: number;

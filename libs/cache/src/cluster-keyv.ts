@@ -29,7 +29,7 @@ import { entryKeyOf } from './entry-key.js';
 import { hideEntry } from './hidden-entry.js';
 import { LateDeletes } from './late-deletes.js';
 import { noteWrite, watchWrites, type LaterWrites } from './later-writes.js';
-import { stopSerializing } from './module-keyvs.js';
+import { stopSerializing } from './host/module-keyvs.js';
 import { Patience, PROBE_KEY } from './patience.js';
 import { CLEAR_MARK, listOrMarkClear } from './namespace-clears.js';
 import { ReadBatches } from './read-batches.js';

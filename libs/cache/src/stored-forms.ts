@@ -2,7 +2,7 @@
  * The two forms of a cached value. A Keyv passes a text if it has serialized the value, and otherwise an object with the value and its
  * expiry, which is packed here. Each kind of Keyv reads both, so a worker with a plain one shares the cache of `CacheModule`.
  */
-import type { TextParser } from './module-keyvs.js';
+import type { TextParser } from './host/module-keyvs.js';
 import { isPacked, packValue, unpackValue } from './packed-value.js';
 
 /** Keyv reads this as an entry without a value, whether it serializes or not. */

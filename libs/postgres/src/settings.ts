@@ -1,7 +1,7 @@
 /** Settings of discovery, leadership and the store by PostgreSQL: option, variable and default of each. */
 import type { Environment, WithDurations } from '@nest-cluster/core';
 import { readPastedUrl, readSettings, type Setting, type SettingReader } from '@nest-cluster/core/engine';
-import { isClient, type PostgresClient } from './client/client.js';
+import { isClient, type PostgresClient } from './host/client.js';
 
 /** Options of `postgres()` and `postgresStore()`. An option overrides its variable, and a variable overrides the default. */
 export interface PostgresOptions {

@@ -13,7 +13,7 @@ import {
   withoutNewTrace,
   type Cancel,
 } from '@nest-cluster/core/engine';
-import type { OpenClient, OwnClient } from './clients.js';
+import type { OpenClient, OwnClient } from './host/clients.js';
 import { errorOf, explained, explainedAtFirst, isLost } from './errors.js';
 import { ScriptCalls } from './script-calls.js';
 

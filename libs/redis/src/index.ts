@@ -1,5 +1,5 @@
 // A whole cluster on Redis, or only its discovery, leader election or store.
-export type { RedisClient } from './clients.js';
+export type { RedisClient } from './host/clients.js';
 export { redisEngine } from './redis-engine.js';
 export { redisLease } from './redis-lease.js';
 export { redis } from './redis.strategy.js';

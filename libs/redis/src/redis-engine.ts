@@ -1,6 +1,6 @@
 /** A whole cluster in Redis. A node has one connection for requests, and one for subscriptions. */
 import type { ClusterEngine, EngineConnection, PubSub, WithDurations } from '@nest-cluster/core';
-import { openerFor } from './clients.js';
+import { openerFor } from './host/clients.js';
 import { RedisConnection, type RedisAccess } from './connection.js';
 import { keyOf } from './keys.js';
 import { RedisCounts } from './records/redis-counts.js';

@@ -13,7 +13,7 @@ import {
   type LeaseServer,
   type WithDurations,
 } from '@nest-cluster/core';
-import { openerFor } from './clients.js';
+import { openerFor } from './host/clients.js';
 import { RedisConnection, type RedisAccess } from './connection.js';
 import { keyOf } from './keys.js';
 import { RedisElections } from './redis-elections.js';

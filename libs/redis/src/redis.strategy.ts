@@ -6,7 +6,7 @@ import {
   type StrategyDefinition,
 } from '@nest-cluster/core';
 import { defineStrategy, readSettings } from '@nest-cluster/core/engine';
-import { openerFor } from './clients.js';
+import { openerFor } from './host/clients.js';
 import { RedisConnection } from './connection.js';
 import { keyOf } from './keys.js';
 import { RedisRegistry } from './redis-registry.js';

@@ -1,7 +1,7 @@
 /** Settings of `redis()`, `redisLease()` and `redisStore()`: option, variable and default of each. */
 import type { Environment, WithDurations } from '@nest-cluster/core';
 import { readPastedUrl, readSettings, type SettingReader } from '@nest-cluster/core/engine';
-import { openerOf, type OpenClient, type RedisClient } from './clients.js';
+import { openerOf, type OpenClient, type RedisClient } from './host/clients.js';
 
 /** Options of `redis()` and `redisStore()`. An option overrides its variable, and a variable overrides the default. */
 export interface RedisOptions {

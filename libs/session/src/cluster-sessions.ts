@@ -28,7 +28,7 @@ import {
   visitOf,
   type Snapshot,
   type WebSession,
-} from './session-text.js';
+} from './host/session-text.js';
 
 /** Options of `ClusterSessions`. */
 export interface ClusterSessionsOptions {

@@ -1,2 +1,2 @@
 export { ClusterSessions, type ClusterSessionsOptions } from './cluster-sessions.js';
-export type { WebSession } from './session-text.js';
+export type { WebSession } from './host/session-text.js';

@@ -14,8 +14,8 @@ import type {
   SendPart,
 } from './calls.js';
 import { offsetIn } from './event-log.js';
-import type { OwnSockets } from './own-sockets.js';
-import { ParentNamespaces } from './parent-namespaces.js';
+import type { OwnSockets } from './host/own-sockets.js';
+import { ParentNamespaces } from './host/parent-namespaces.js';
 import { Recovery } from './recovery.js';
 import type { Asking, OwnServer, Servers } from './servers.js';
 

@@ -13,7 +13,7 @@ import {
   type SocketDetails,
 } from './calls.js';
 import type { LinkedServer } from './linked-server.js';
-import { OwnSockets } from './own-sockets.js';
+import { OwnSockets } from './host/own-sockets.js';
 import { codeOf, type Servers } from './servers.js';
 
 type Counted = (clients: number) => void;

@@ -34,7 +34,7 @@ const HARMLESS: Partial<Record<WarningCode, string>> = {
 
 it('has exactly one verdict for each code', () => {
   const codes = listCodes(
-    /type WarningCode =[^;]*/.exec(read('libs/core/src/nest/warnings/warnings.ts'))?.[0],
+    /type WarningCode =[^;]*/.exec(read('libs/core/src/node/warnings/warnings.ts'))?.[0],
   );
   const judged = [...rules.flatMap(codesOf), ...Object.keys(COVERED), ...Object.keys(HARMLESS)];
   expect(judged.sort()).toEqual(codes.sort());

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-const FILE = pathToFileURL(join(__dirname, '../../../libs/core/dist/ports/clean-context.js'));
+const FILE = pathToFileURL(join(__dirname, '../../../libs/core/dist/support/clean-context.js'));
 const PROGRAM = `import { AsyncLocalStorage } from 'node:async_hooks';
   import { inCleanContext } from '${FILE.href}';
   const tenant = new AsyncLocalStorage();

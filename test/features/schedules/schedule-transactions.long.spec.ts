@@ -75,7 +75,7 @@ describePostgres('a schedule in a transaction', () => {
       for (const [name, begin] of Object.entries(transactions))
         await begin(async (transaction) => clientOf(transaction).connection && console.log(name));
       process.exit();`;
-    const client = join(__dirname, '../../../libs/postgres/dist/schedules/transaction-client.js');
+    const client = join(__dirname, '../../../libs/postgres/dist/host/transaction-client.js');
     const args = [
       '--input-type=module',
       '-e',

@@ -8,7 +8,7 @@ export const BUS_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a handler of the bus starts before the last one has ended',
     breaks: ['B1'],
-    file: `${CORE}/planes/bus/inbox.js`,
+    file: `${CORE}/channels/bus/inbox.js`,
     find: 'queue.running < handler.concurrency && queue.waiting.size === 0',
     replace: 'true',
     scenarios: ['brokenLinks'],
@@ -16,7 +16,7 @@ export const BUS_MUTANTS: readonly Mutant[] = [
   {
     fault: 'the bus sends queued frames again on each new link',
     breaks: ['B1', 'B2'],
-    file: `${CORE}/planes/bus/outbox.js`,
+    file: `${CORE}/channels/bus/outbox.js`,
     find: 'recipient.waiting = [];',
     replace: '',
     scenarios: ['brokenLinks'],
@@ -24,7 +24,7 @@ export const BUS_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a mesh does not report the messages that a broken link has lost',
     breaks: ['B1'],
-    file: `${CORE}/planes/bus/message-bus.js`,
+    file: `${CORE}/channels/bus/message-bus.js`,
     find: 'this.returning?.unlinked(incarnation);',
     replace: '',
     scenarios: ['brokenLinks'],
@@ -32,7 +32,7 @@ export const BUS_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a message overtakes the writes of its sender',
     breaks: ['B9'],
-    file: `${CORE}/planes/bus/held-messages.js`,
+    file: `${CORE}/channels/bus/held-messages.js`,
     find: 'if (!has(held.mark))',
     replace: 'if (false)',
     scenarios: [],
@@ -40,7 +40,7 @@ export const BUS_MUTANTS: readonly Mutant[] = [
   {
     fault: 'the bus repeats a request by key that may have run',
     breaks: ['B2'],
-    file: `${CORE}/nest/bus/request-key.js`,
+    file: `${CORE}/messages/request-key.js`,
     find: "error.code !== 'CLUSTER_NO_HANDLER'",
     replace: 'false',
     scenarios: ['brokenLinks'],
@@ -48,7 +48,7 @@ export const BUS_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a request of the bus waits for a node that is down',
     breaks: ['B2'],
-    file: `${CORE}/planes/bus/message-bus.js`,
+    file: `${CORE}/channels/bus/message-bus.js`,
     find: 'this.requests.lost({ incarnation }, why);',
     replace: '',
     scenarios: ['crashLeader'],
@@ -56,7 +56,7 @@ export const BUS_MUTANTS: readonly Mutant[] = [
   {
     fault: 'a request of the bus fails when a former leader refuses it',
     breaks: ['B3'],
-    file: `${CORE}/nest/bus/request-leader.js`,
+    file: `${CORE}/messages/request-leader.js`,
     find: "error.code === 'CLUSTER_NOT_LEADER'",
     replace: 'false',
     scenarios: [],

@@ -196,7 +196,7 @@ export class Platform implements Checker {
       this.world.violate('R1', `${key} is acknowledged, and synced on ${length} disks`);
   }
 
-  /** The stages of `core/src/nest/node/incarnation.ts`. */
+  /** The stages of `core/src/node/incarnation.ts`. */
   private drain(node: DeployNode): void {
     node.setEagerness('last');
     node.process.main.thread.after(

@@ -1,5 +1,5 @@
 /** The parts of the codec that the malicious node changes. They come from the same files as the demo's own imports, so both share them. */
-const wire = new URL('../../../libs/core/dist/wire/', import.meta.url);
+const wire = new URL('../../../libs/core/dist/codecs/', import.meta.url);
 const from = (file) => import(new URL(file, wire).href);
 
 export const { ByteReader } = await from('codecs/byte-reader.js');

@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Report, Tree } from './application.js';
 import { keepingLineEnds, withImport, withoutComments } from './edits.js';
 import type { Project, Sources } from './project.js';
-import { loadEditor, type Metadata } from '../nest/host/module-editor.js';
+import { loadEditor, type Metadata } from '../host/module-editor.js';
 
 const CREATION = /\bNestFactory\s*\.create\w*\s*(?:<[^()]*>)?\(\s*(?:await\s+)?(\w+)/u;
 

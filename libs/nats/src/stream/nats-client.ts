@@ -15,7 +15,7 @@ import {
 } from '@nest-cluster/core/engine';
 import type { NatsSettings } from '../settings.js';
 import { FAILURES, NatsError, withRemedy } from './nats-error.js';
-import { endAttempt, firstToGreet } from './silent-servers.js';
+import { endAttempt, firstToGreet } from '../host/silent-servers.js';
 import { withoutKeys } from './subjects.js';
 
 /** Maximum time for connecting to one server, in milliseconds. */

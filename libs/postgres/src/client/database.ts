@@ -1,11 +1,17 @@
 /** Runs statements with any client. */
 import { codeOf, ConcurrencyLimit, withoutNewTrace } from '@nest-cluster/core/engine';
 import type { Channel } from './channel.js';
-import { isPgPool, isPostgresJs, poolLike, surviveLostConnections, type PostgresClient } from './client.js';
+import {
+  isPgPool,
+  isPostgresJs,
+  poolLike,
+  surviveLostConnections,
+  type PostgresClient,
+} from '../host/client.js';
 import type { OpenConnection } from './connection.js';
 import { explained, inTime, isConnectionError, READ_ONLY } from './errors.js';
 import { pgOpener, urlOpener } from './pg-connection.js';
-import { postgresJsOpener } from './postgres-js-connection.js';
+import { postgresJsOpener } from '../host/postgres-js-connection.js';
 import { rowsOf, type Row } from './rows.js';
 import { SessionPool, STATEMENTS_MAX } from './session-pool.js';
 

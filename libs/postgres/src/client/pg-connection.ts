@@ -1,10 +1,10 @@
 /** Connections by the package `pg`. */
 import { ClusterError } from '@nest-cluster/core';
 import { codeOf, messageOf } from '@nest-cluster/core/engine';
-import type { PgPool } from './client.js';
+import type { PgPool } from '../host/client.js';
 import type { OpenConnection } from './connection.js';
 import { PgStatement } from './pg-statement.js';
-import { urlsForPg } from './url.js';
+import { urlsForPg } from '../host/url.js';
 
 /** With the configuration and the hooks of this pool. They do not count as its own. */
 export function pgOpener(pool: PgPool): OpenConnection {

@@ -12,7 +12,7 @@ import type { Database } from './database.js';
 import { leaveStandby } from './errors.js';
 import { describeLockedTables, describeFailingDumps } from './grants.js';
 import { creationOf, type TableLayout } from './table-creation.js';
-import { schemaOfApplication } from './url.js';
+import { schemaOfApplication } from '../host/url.js';
 
 const OWN = 'nest_cluster';
 const PUBLIC = 'public';

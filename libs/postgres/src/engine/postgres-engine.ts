@@ -3,7 +3,7 @@ import type { ClusterEngine, EngineConnection, WithDurations } from '@nest-clust
 import { ConcurrencyLimit, orAborted } from '@nest-cluster/core/engine';
 import { openDatabase, type Database } from '../client/database.js';
 import { ignoreRefusal, inTime } from '../client/errors.js';
-import { explainDrop, type OpenSchema } from '../client/mikro-orm.js';
+import { explainDrop, type OpenSchema } from '../host/mikro-orm.js';
 import { Schema } from '../client/schema.js';
 import { ServerFacts } from '../client/server-facts.js';
 import { contactsIn, contactTable } from '../discovery/contact-table.js';

@@ -14,7 +14,7 @@ import type { Row } from '../client/rows.js';
 import type { Table } from '../client/table.js';
 import { bytesOf, textOf } from '../store/entry-table.js';
 import { hideValues } from './hidden-values.js';
-import { firstRowOf, type TransactionClient } from './transaction-client.js';
+import { firstRowOf, type TransactionClient } from '../host/transaction-client.js';
 import { TransactionMark } from './transaction-mark.js';
 import { listOfRuns } from '../history/statements.js';
 import type { TransactionStatements } from './transaction-statements.js';

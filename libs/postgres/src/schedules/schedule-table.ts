@@ -23,7 +23,7 @@ import { KEEP_RUNS, listOfRuns } from '../history/statements.js';
 import { encoded, entryTable, listOf, textOf } from '../store/entry-table.js';
 import { ScheduleTransactions } from './schedule-transactions.js';
 import { COLUMNS, INDEXES, NAME, statements, type Statements } from './statements.js';
-import { clientOf } from './transaction-client.js';
+import { clientOf } from '../host/transaction-client.js';
 import { encodedText, scheduleIn, valuesOf } from './values.js';
 
 /** Codes of a statement that has reached `lock_timeout`. The server reports the second one if the lock comes in the same moment. */

@@ -7,7 +7,7 @@ import { codeOf, messageOf, Preparation } from '@nest-cluster/core/engine';
 import { IDENTITY } from '../client/identity.js';
 import type { Table } from '../client/table.js';
 import { PostgresCall, type CallTarget } from './postgres-call.js';
-import { clientOf } from './transaction-client.js';
+import { clientOf } from '../host/transaction-client.js';
 import { TransactionStatements, UNDONE } from './transaction-statements.js';
 import { encodedText } from './values.js';
 

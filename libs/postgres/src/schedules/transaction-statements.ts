@@ -9,7 +9,7 @@ import type { ScheduleHold } from '@nest-cluster/core';
 import { SCHEDULE_ENTRY_PREFIX, UNMOVED_REVISION } from '@nest-cluster/core/engine';
 import { list } from '../store/write-statements.js';
 import { insertRuns, MAY_INSERT_RUNS } from '../history/statements.js';
-import { literalOf } from './transaction-client.js';
+import { literalOf } from '../host/transaction-client.js';
 import { IDENTITY } from '../client/identity.js';
 import { MARK } from './transaction-mark.js';
 

@@ -6,7 +6,7 @@
  */
 import type { StoreEngineSource } from '@nest-cluster/core';
 import { openDatabase } from '../client/database.js';
-import { explainDrop, type OpenSchema } from '../client/mikro-orm.js';
+import { explainDrop, type OpenSchema } from '../host/mikro-orm.js';
 import { Schema } from '../client/schema.js';
 import { resolveStore, type PostgresOptions } from '../settings.js';
 import { EntryStore, entryStore } from './entry-store.js';

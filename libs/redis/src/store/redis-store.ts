@@ -5,7 +5,7 @@
  * the changes that they missed. They list all entries again if Redis was restarted or has lost some of them.
  */
 import type { StoreEngineSource } from '@nest-cluster/core';
-import { openerFor } from '../clients.js';
+import { openerFor } from '../host/clients.js';
 import { RedisConnection } from '../connection.js';
 import { keyOf } from '../keys.js';
 import { resolveStore, type RedisOptions } from '../settings.js';

@@ -3,7 +3,7 @@ import type {
   ContactPoint,
   StrategyContext,
   StrategyDefinition,
-} from '../../ports/cluster-strategy.js';
+} from '../../backend/cluster-strategy.js';
 import { combine } from './combine.js';
 
 const NEVER = new Promise<never>(() => undefined);

@@ -4,7 +4,7 @@
  * Failures: if some strategies fail or do not answer, `discover` rejects with the reason of each, after the others'
  * contact points were reported. So the error is counted, and earlier contact points stay in use (D3).
  */
-import { orAborted, timeoutSignal, withAnySignal } from '../../ports/abort.js';
+import { orAborted, timeoutSignal, withAnySignal } from '../../support/abort.js';
 import type {
   ClusterStrategy,
   ContactPoint,
@@ -12,9 +12,9 @@ import type {
   Identity,
   StrategyContext,
   StrategyDefinition,
-} from '../../ports/cluster-strategy.js';
-import { messageOf, retryAfterOf } from '../../ports/unknown-value.js';
-import { runtimeOf } from '../../ports/runtime.js';
+} from '../../backend/cluster-strategy.js';
+import { messageOf, retryAfterOf } from '../../support/unknown-value.js';
+import { runtimeOf } from '../../support/runtime.js';
 
 /** Part of the time limit that each strategy has. The rest is for the report of those that did not answer. */
 const SHARE = 0.9;

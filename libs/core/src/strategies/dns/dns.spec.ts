@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
-import type { ClusterStrategy, StrategyContext } from '../../ports/cluster-strategy.js';
+import type { ClusterStrategy, StrategyContext } from '../../backend/cluster-strategy.js';
 import { dns } from './dns.js';
 import type { DnsOptions } from './dns.js';
 

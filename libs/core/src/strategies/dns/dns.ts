@@ -15,12 +15,18 @@ import type {
   ContactPoint,
   StrategyContext,
   StrategyDefinition,
-} from '../../ports/cluster-strategy.js';
-import { CONTROL_PORT, contactPoint, isHost, isPort, parseContactPoint } from '../../ports/contact-point.js';
-import { defineStrategy } from '../../ports/define-strategy.js';
-import type { SettingReader } from '../../ports/setting-reader.js';
-import { codeOf } from '../../ports/unknown-value.js';
-import { runtimeOf, type Cancel } from '../../ports/runtime.js';
+} from '../../backend/cluster-strategy.js';
+import {
+  CONTROL_PORT,
+  contactPoint,
+  isHost,
+  isPort,
+  parseContactPoint,
+} from '../../support/contact-point.js';
+import { defineStrategy } from '../define-strategy.js';
+import type { SettingReader } from '../../support/setting-reader.js';
+import { codeOf } from '../../support/unknown-value.js';
+import { runtimeOf, type Cancel } from '../../support/runtime.js';
 
 /** Options of `dns()`. An option overrides its variable, and a variable overrides the default. */
 export interface DnsOptions {

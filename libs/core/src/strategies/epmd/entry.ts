@@ -2,8 +2,8 @@
  * Data that a node registers with its name at the port mapper. Nodes of the same cluster recognize it by
  * this.
  */
-import type { StrategyContext } from '../../ports/cluster-strategy.js';
-import { isHost, isWildcard } from '../../ports/contact-point.js';
+import type { StrategyContext } from '../../backend/cluster-strategy.js';
+import { isHost, isWildcard } from '../../support/contact-point.js';
 import type { Registration } from './registrar.js';
 
 export interface EpmdEntry {

@@ -1,7 +1,7 @@
 /** Client for port mappers, both Erlang's and ours. Every answer is limited in size and time (W5). */
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import type { HostPort } from '../../ports/contact-point.js';
+import type { HostPort } from '../../support/contact-point.js';
 import type { Registered } from './epmd-protocol.js';
 import {
   aliveRequest,

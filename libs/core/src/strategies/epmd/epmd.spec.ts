@@ -3,11 +3,11 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { once } from 'node:events';
 import { freePort } from '../../../../../scripts/free-port.mjs';
-import type { ClusterStrategy, StrategyContext } from '../../ports/cluster-strategy.js';
+import type { ClusterStrategy, StrategyContext } from '../../backend/cluster-strategy.js';
 import { names, register } from './epmd-client.js';
 import { epmd } from './epmd.js';
 import type { EpmdOptions } from './epmd.js';
-import { until } from '../../ports/until.fixture.js';
+import { until } from '../../support/until.fixture.js';
 
 async function listening(server: Server): Promise<number> {
   server.listen(0, '127.0.0.1');

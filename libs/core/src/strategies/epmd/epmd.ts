@@ -15,12 +15,12 @@ import type {
   ContactPoint,
   StrategyContext,
   StrategyDefinition,
-} from '../../ports/cluster-strategy.js';
-import { contactPoint, isHost } from '../../ports/contact-point.js';
-import { defineStrategy } from '../../ports/define-strategy.js';
-import type { SettingReader } from '../../ports/setting-reader.js';
-import { codeOf, messageOf } from '../../ports/unknown-value.js';
-import { runtimeOf } from '../../ports/runtime.js';
+} from '../../backend/cluster-strategy.js';
+import { contactPoint, isHost } from '../../support/contact-point.js';
+import { defineStrategy } from '../define-strategy.js';
+import type { SettingReader } from '../../support/setting-reader.js';
+import { codeOf, messageOf } from '../../support/unknown-value.js';
+import { runtimeOf } from '../../support/runtime.js';
 import { lookUp, names } from './epmd-client.js';
 import { EPMD_PORT } from './epmd-protocol.js';
 import { readEntry, writeEntry } from './entry.js';

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { freePort } from '../../../../../scripts/free-port.mjs';
 import { lookUp, names, register } from './epmd-client.js';
 import { PortMapper } from './port-mapper.js';
-import { until } from '../../ports/until.fixture.js';
-import type { HostPort } from '../../ports/contact-point.js';
+import { until } from '../../support/until.fixture.js';
+import type { HostPort } from '../../support/contact-point.js';
 
 describe('PortMapper', () => {
   let address: HostPort;

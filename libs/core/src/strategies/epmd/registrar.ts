@@ -6,9 +6,9 @@
 import type { Socket } from 'node:net';
 import { register } from './epmd-client.js';
 import { PortMapper } from './port-mapper.js';
-import { codeOf } from '../../ports/unknown-value.js';
-import type { HostPort } from '../../ports/contact-point.js';
-import type { Cancel, Runtime } from '../../ports/runtime.js';
+import { codeOf } from '../../support/unknown-value.js';
+import type { HostPort } from '../../support/contact-point.js';
+import type { Cancel, Runtime } from '../../support/runtime.js';
 
 export interface Registration {
   /** Candidate names. The first free one is used. */

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { hostsFile } from './hosts-file.js';
-import { IS_POSIX } from '../../ports/platform.fixture.js';
+import { IS_POSIX } from '../../support/platform.fixture.js';
 
 describe('hostsFile', () => {
   let folder: string;

@@ -13,13 +13,13 @@ import type {
   ContactPoint,
   StrategyContext,
   StrategyDefinition,
-} from '../../ports/cluster-strategy.js';
-import { CONTROL_PORT, contactPoint, parseContactPoint, addressesIn } from '../../ports/contact-point.js';
-import { defineStrategy } from '../../ports/define-strategy.js';
-import type { SettingReader } from '../../ports/setting-reader.js';
-import { isRecord, messageOf } from '../../ports/unknown-value.js';
-import { savedText } from '../../ports/saved-text.js';
-import { itemsOf } from '../../ports/typed-value.js';
+} from '../../backend/cluster-strategy.js';
+import { CONTROL_PORT, contactPoint, parseContactPoint, addressesIn } from '../../support/contact-point.js';
+import { defineStrategy } from '../define-strategy.js';
+import type { SettingReader } from '../../support/setting-reader.js';
+import { isRecord, messageOf } from '../../support/unknown-value.js';
+import { savedText } from '../../support/saved-text.js';
+import { itemsOf } from '../../support/typed-value.js';
 
 /** Options of `hostsFile()`. An option overrides its variable. */
 export interface HostsFileOptions {

@@ -8,9 +8,9 @@
  */
 import { createCipheriv, createDecipheriv, createHash, createSecretKey, randomBytes } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import type { StrategyRejection } from '../../ports/cluster-strategy.js';
-import { isHost, isPort } from '../../ports/contact-point.js';
-import { deriveKey, keyId } from '../../ports/secret.js';
+import type { StrategyRejection } from '../../backend/cluster-strategy.js';
+import { isHost, isPort } from '../../support/contact-point.js';
+import { deriveKey, keyId } from '../../support/secret.js';
 
 const MAGIC = 'NCLG';
 /** Since version 2 keys are derived by scrypt. */

@@ -8,11 +8,11 @@ import type {
   ContactPoint,
   StrategyContext,
   StrategyRejection,
-} from '../../ports/cluster-strategy.js';
+} from '../../backend/cluster-strategy.js';
 import { gossip } from './gossip.js';
 import type { GossipOptions } from './gossip.js';
-import { until } from '../../ports/until.fixture.js';
-import { LOOPBACK_INTERFACE } from '../../ports/platform.fixture.js';
+import { until } from '../../support/until.fixture.js';
+import { LOOPBACK_INTERFACE } from '../../support/platform.fixture.js';
 
 const GROUP = '230.1.1.251';
 

@@ -11,8 +11,8 @@ import type {
   ContactPoint,
   StrategyContext,
   StrategyDefinition,
-} from '../../ports/cluster-strategy.js';
-import { defineStrategy } from '../../ports/define-strategy.js';
+} from '../../backend/cluster-strategy.js';
+import { defineStrategy } from '../define-strategy.js';
 import { GossipSession } from './session.js';
 import { presentInterfaces } from './interfaces.js';
 import type { GossipOptions, GossipSettings } from './settings.js';

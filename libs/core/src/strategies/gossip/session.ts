@@ -6,9 +6,9 @@
  * Only new nodes get answers; the others hear the regular queries. A node answers to the whole group after a random delay, and not at all if
  * three others have answered by then. A query to two hundred nodes thus causes only a few answers.
  */
-import type { ContactPoint, StrategyContext } from '../../ports/cluster-strategy.js';
-import { contactPoint, isLoopback, isWildcard } from '../../ports/contact-point.js';
-import { runtimeOf, type Cancel } from '../../ports/runtime.js';
+import type { ContactPoint, StrategyContext } from '../../backend/cluster-strategy.js';
+import { contactPoint, isLoopback, isWildcard } from '../../support/contact-point.js';
+import { runtimeOf, type Cancel } from '../../support/runtime.js';
 import { GossipSockets } from './sockets.js';
 import type { GossipMessage } from './datagram.js';
 import { DatagramSeal } from './datagram.js';

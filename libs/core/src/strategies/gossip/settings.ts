@@ -1,5 +1,5 @@
 /** Settings of gossip: option, variable and default of each. */
-import type { SettingReader } from '../../ports/setting-reader.js';
+import type { SettingReader } from '../../support/setting-reader.js';
 
 /** Options of `gossip()`. An option overrides its variable, and a variable overrides the default. */
 export interface GossipOptions {

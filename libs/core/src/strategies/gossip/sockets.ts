@@ -9,7 +9,7 @@
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { codeOf } from '../../ports/unknown-value.js';
+import { codeOf } from '../../support/unknown-value.js';
 import type { GossipInterface } from './interfaces.js';
 import { isOnIpv6Alone, presentInterfaces } from './interfaces.js';
 import type { GossipSettings } from './settings.js';

@@ -8,14 +8,14 @@
  * Failures: while the registry does not respond, `discover` rejects, and earlier contact points stay in use (D3).
  * Nodes that know each other do not need it.
  */
-import { answerWithin, orAborted, timeoutSignal } from '../../ports/abort.js';
-import type { ClusterStrategy, ContactPoint, StrategyContext } from '../../ports/cluster-strategy.js';
-import { contactPoint, isHost, isPort } from '../../ports/contact-point.js';
-import type { ContactRegistry } from '../../ports/contact-registry.js';
-import { repeatRounds } from '../../ports/regular-task.js';
-import { inBackground, runtimeOf } from '../../ports/runtime.js';
-import { TextSeal } from '../../ports/text-seal.js';
-import { isRecord, messageOf } from '../../ports/unknown-value.js';
+import { answerWithin, orAborted, timeoutSignal } from '../../support/abort.js';
+import type { ClusterStrategy, ContactPoint, StrategyContext } from '../../backend/cluster-strategy.js';
+import { contactPoint, isHost, isPort } from '../../support/contact-point.js';
+import type { ContactRegistry } from '../../backend/contact-registry.js';
+import { repeatRounds } from '../../support/regular-task.js';
+import { inBackground, runtimeOf } from '../../support/runtime.js';
+import { TextSeal } from '../text-seal.js';
+import { isRecord, messageOf } from '../../support/unknown-value.js';
 
 /** Time until the entry of a crashed node expires, in milliseconds. */
 const TTL_MS = 30_000;

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ContactPoint } from '../../ports/cluster-strategy.js';
+import type { ContactPoint } from '../../backend/cluster-strategy.js';
 
 const ENTRY = /^(\w+)-(\w+)-([1-9]\d*)-([0-9a-f]+)$/;
 

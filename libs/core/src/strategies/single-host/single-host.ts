@@ -1,7 +1,7 @@
 /** Lists all nodes of a cluster that runs on one host, so it needs no `size` (V6). */
-import type { ClusterStrategy, ContactPoint, StrategyContext } from '../../ports/cluster-strategy.js';
-import { contactPoint } from '../../ports/contact-point.js';
-import { messageOf } from '../../ports/unknown-value.js';
+import type { ClusterStrategy, ContactPoint, StrategyContext } from '../../backend/cluster-strategy.js';
+import { contactPoint } from '../../support/contact-point.js';
+import { messageOf } from '../../support/unknown-value.js';
 import { ProcessList } from './process-list.js';
 
 export class SingleHostStrategy implements ClusterStrategy {

@@ -1,4 +1,4 @@
-import type { ClusterStrategy, StrategyContext } from '../../ports/cluster-strategy.js';
+import type { ClusterStrategy, StrategyContext } from '../../backend/cluster-strategy.js';
 import { statefulSet } from './stateful-set.js';
 
 const ENV = { CLUSTER_SIZE: '3', CLUSTER_NAMESPACE: 'prod', CLUSTER_SERVICE: 'shop', HOSTNAME: 'shop-1' };

@@ -12,10 +12,10 @@ import type {
   Environment,
   StrategyContext,
   StrategyDefinition,
-} from '../../ports/cluster-strategy.js';
-import { CONTROL_PORT, contactPoint, isHost } from '../../ports/contact-point.js';
-import { defineStrategy } from '../../ports/define-strategy.js';
-import type { SettingReader } from '../../ports/setting-reader.js';
+} from '../../backend/cluster-strategy.js';
+import { CONTROL_PORT, contactPoint, isHost } from '../../support/contact-point.js';
+import { defineStrategy } from '../define-strategy.js';
+import type { SettingReader } from '../../support/setting-reader.js';
 
 /** Options of `statefulSet()`. An option overrides its variable, and a variable overrides the default. */
 export interface StatefulSetOptions {

@@ -13,11 +13,11 @@ import type {
   Identity,
   StrategyContext,
   StrategyDefinition,
-} from '../../ports/cluster-strategy.js';
-import { CONTROL_PORT, contactPoint, parseContactPoint, addressesIn } from '../../ports/contact-point.js';
-import { defineStrategy } from '../../ports/define-strategy.js';
-import type { SettingReader } from '../../ports/setting-reader.js';
-import { choiceOf, numberOf } from '../../ports/typed-value.js';
+} from '../../backend/cluster-strategy.js';
+import { CONTROL_PORT, contactPoint, parseContactPoint, addressesIn } from '../../support/contact-point.js';
+import { defineStrategy } from '../define-strategy.js';
+import type { SettingReader } from '../../support/setting-reader.js';
+import { choiceOf, numberOf } from '../../support/typed-value.js';
 
 /**
  * Timeout of name resolution, in milliseconds. Names without an address by then do not belong to this

@@ -1,0 +1,37 @@
+/**
+ * Watches the lease between renewals. Reports when a renewal is overdue, a quarter of the lease before the
+ * end, so work can stop in time (L9). Reports at each check, also that the renewal has succeeded after all.
+ */
+import type { Cancel, Runtime } from '../support/runtime.js';
+
+/** Fraction of the lease that is left when work is aborted. */
+const MARGIN = 1 / 4;
+/** Shortest and longest interval of the checks, in milliseconds. */
+const CHECK_MIN_MS = 10;
+const CHECK_MAX_MS = 60_000;
+
+export class RenewalWatch {
+  private timer: Cancel | undefined;
+
+  constructor(private readonly runtime: Runtime) {}
+
+  /** `leftMs` returns the rest of the lease; `seen` receives whether a renewal is overdue. */
+  watch(leftMs: () => number, seen: (isOverdue: boolean) => void): void {
+    this.stop();
+    let longest = 0;
+    const check = () => {
+      const left = leftMs();
+      longest = Math.max(longest, left);
+      const margin = longest * MARGIN;
+      const isOverdue = left <= margin;
+      seen(isOverdue);
+      const wait = isOverdue ? margin / 2 : left - margin;
+      this.timer = this.runtime.background(Math.min(Math.max(wait, CHECK_MIN_MS), CHECK_MAX_MS), check);
+    };
+    check();
+  }
+
+  stop(): void {
+    this.timer?.();
+  }
+}

@@ -1,5 +1,0 @@
-import type { Feature } from '../../node/node-part.js';
-import { NodeDisk } from './node-disk.js';
-import { STORE_DISK } from '../../tokens.js';
-
-export const DISK: Feature = { providers: [NodeDisk, { provide: STORE_DISK, useExisting: NodeDisk }] };
