@@ -14,7 +14,7 @@ const SPECS = [
   'test/features/module/',
   'test/features/leadership/leader-only',
   'test/features/jobs/request-scope',
-  'libs/core/src/support/(cluster.module|mocks|events/|lifecycle/|leadership/leader-only)',
+  'libs/core/src/(module/(cluster.module|mocks|shutdown)|node/events/|host/|leadership/leader-only)',
   'libs/core/src/schematics/',
   'libs/(aws|cache|graphql|locks|microservices|postgres|prometheus|redis|session|socket-io|terminus|throttler)/src/',
   'test/features/(cache|sessions|socket-io|throttler)/[^/]*(?<![.]long)[.]spec',

@@ -1,13 +1,13 @@
 // The pages into which the reference divides core. A name goes to the first page whose `files` match the path of its declaration.
 
 export const FEATURES = [
-  { page: 'core-jobs', title: 'Jobs and schedules', guide: 'guides/jobs', files: /\/(?:crons|jobs)\// },
+  { page: 'core-jobs', title: 'Jobs and schedules', guide: 'guides/jobs', files: /\/jobs\// },
   { page: 'core-locks', title: 'Locks', guide: 'guides/locks', files: /\/locks\// },
   {
     page: 'core-rate-limiter',
     title: 'Rate limiter',
     guide: 'guides/locks',
-    files: /\/rate-limiter\//,
+    files: /\/rate-limits\//,
   },
   {
     page: 'core-leadership',
@@ -15,13 +15,13 @@ export const FEATURES = [
     guide: 'guides/leadership',
     files: /\/(?:leadership|elections)\//,
   },
-  { page: 'core-store', title: 'Store', guide: 'guides/store', files: /\/store\/|\/ports\/store-provider\./ },
-  { page: 'core-messages', title: 'Messages', guide: 'guides/messages', files: /\/bus\// },
+  { page: 'core-store', title: 'Store', guide: 'guides/store', files: /\/store\/|\/backend\/store-provider\./ },
+  { page: 'core-messages', title: 'Messages', guide: 'guides/messages', files: /\/(?:messages|bus)\// },
   {
     page: 'core-events',
     title: 'Members and events',
     guide: 'guides/events',
-    files: /\/(?:events|membership|coordination|warnings)\/|\/(?:nest\/cluster|dist\/(?:event|node))\.d\.ts/,
+    files: /\/(?:events|membership|coordination|warnings)\/|\/dist\/(?:event|node)\.d\.ts/,
   },
   {
     page: 'core-discovery',
@@ -33,7 +33,7 @@ export const FEATURES = [
     page: 'core-extending',
     title: 'Extending',
     guide: 'reference/extending',
-    files: /\/lease-register\/|\/ports\/(?!duration)/,
+    files: /\/(?:lease-register|leases|backend)\/|\/support\/(?!duration)/,
   },
 ];
 

@@ -1,5 +1,5 @@
 /**
- * Links between nodes, as both planes see them. Implemented over TCP in `wire/`, and in memory for tests.
+ * Links between nodes, as both planes see them. Implemented over TCP in `mesh/links`, and in memory for tests.
  *
  * Guarantees: a link is reported only after both sides are authenticated (W1) and belong to one cluster (W6).
  * Frames on a link arrive whole and in order, or not at all. At most one link per peer incarnation is
