@@ -38,81 +38,58 @@ const TESTING = '@nest-cluster/testing';
 const MAY_USE_INTERNAL = ['libs', 'test', 'bench'];
 
 /**
- * Allowed imports of each folder in core. `rooms`: sibling folders; `packages`: packages by name; `protocol`:
- * code or only types of the protocol; `node`: whether it may use Node, or which modules.
+ * The folders of core, from the top. A folder imports only those of later rows, also for types. The folders of one row do not import
+ * each other, so the two backends stay apart, and no feature knows more of them than the interfaces in `backend`.
  */
-const CORE_ROOMS = {
-  ports: {
-    rooms: [],
-    packages: ['@exodus/bytes', 'fastest-levenshtein', 'parse-duration'],
-    protocol: 'types',
-    node: ['node:async_hooks', 'node:crypto'],
-  },
-  wire: { rooms: ['ports'], packages: [], protocol: 'types', node: true },
-  planes: { rooms: ['ports', 'wire'], packages: [], protocol: 'code', node: true },
-  strategies: { rooms: ['ports'], packages: [], protocol: 'types', node: true },
-  schematics: { rooms: [], packages: [], protocol: 'types', node: ['node:fs', 'node:module', 'node:path'] },
-  nest: {
-    rooms: ['planes', 'ports', 'strategies'],
-    packages: [
-      '@nestjs/*',
-      'rxjs',
-      'reflect-metadata',
-      '@opentelemetry/api',
-      'croner',
-      'lru-cache',
-      'class-transformer',
-    ],
-    protocol: 'code',
-    node: true,
-  },
-};
-
-/** The folders and files of `core/src/support`. Each imports only those before it, also for types. Other files come first. */
-const NEST_ORDER = [
-  'host',
-  'tracing',
-  'lease-register',
-  'options',
-  'transformer',
-  'node',
-  'http',
-  'warnings',
-  'events',
-  'leadership',
-  'bus',
-  'coordination',
-  'cluster',
-  'node-reporter',
-  'elections',
-  'deputies',
-  'store',
-  'locks',
-  'rate-limiter',
-  'crons',
+const CORE_FLOORS = [
+  'module schematics',
+  'mesh engine',
+  'leader-work',
   'owners',
-  'triggers',
-  'lifecycle',
-  // No feature imports a backend.
-  'mesh',
-  'engine',
-  'backends',
-  'features',
-  'cluster.module',
-  'index',
-];
+  'jobs',
+  'rate-limits',
+  'locks',
+  'store deputies',
+  'elections',
+  'membership',
+  'coordination',
+  'messages',
+  'leadership',
+  'node',
+  'options',
+  'leases',
+  'host',
+  'methods',
+  'telemetry',
+  'channels strategies',
+  'codecs',
+  'backend',
+  'support',
+].map((row) => row.split(' '));
 
-/** The folders of `jobs`. Each imports only those before it. The files beside them combine the folders, so they come last. */
-const CRONS_ORDER = ['timing', 'storing', 'declaring', 'placing', 'history', 'running', 'reporting', '*.ts'];
+/** The same for the folders of `jobs`. The files beside them combine the folders. */
+const JOBS_FLOORS = [
+  '*.ts',
+  'reporting',
+  'running',
+  'history',
+  'placing',
+  'declaring',
+  'storing',
+  'timing',
+].map((name) => [name]);
+
+/** The thread of the control plane and the simulator load these folders, and `nest add` runs before anything is installed. */
+const WITHOUT_NEST =
+  /^(support|backend|codecs|channels|strategies|schematics|engine\/cluster|mesh\/(codecs|control-plane|data-plane|links|registers))\b/;
+
+const DRIVE_NO_MACHINE = /^(backend|codecs|strategies|schematics|mesh\/(codecs|links))\b/;
 
 /** Packages that applications of core may lack. Only their types are imported. */
 const TYPES_ONLY = ['@opentelemetry/api'];
 
 const MACHINES = ['membership', 'leadership', 'lease-register', 'store', 'ephemeral', 'jobs', 'engine'];
 const COMPOSITIONS = ['node-machine', 'index'];
-
-const mayUseNode = (rule, name) =>
-  Array.isArray(rule?.node) ? rule.node.includes(name) : rule?.node !== false;
 
 /** Location of a file: its package folder, and the path under `src` as folders and a bare name. */
 function place(path) {
@@ -125,8 +102,6 @@ function place(path) {
   return { home: `${top}/${name}`, top, lib: name, folders: inSource.slice(0, -1), bare };
 }
 
-const matches = (name, pattern) =>
-  pattern.endsWith('/*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
 const packageOf = (name) => name.split('/', name.startsWith('@') ? 2 : 1).join('/');
 
 /** The rule that an import within a package violates, or undefined. */
@@ -142,36 +117,21 @@ function brokenInside(from, to, isSpec) {
     return composes ? undefined : `only ${COMPOSITIONS.join(' and ')} combine the machines`;
   }
   if (from.lib !== 'core' || room === undefined) return undefined;
-  const rule = CORE_ROOMS[room];
-  if (!rule) return undefined;
-  if (room === toRoom) {
-    if (room === 'nest') return isSpec ? undefined : brokenInNest(from, to);
-    if (room !== 'strategies' || subroom === toSubroom || subroom === undefined) return undefined;
+  if (room === 'strategies' && toRoom === room && subroom && toSubroom && subroom !== toSubroom)
     return 'strategies do not import each other';
-  }
-  if (rule.rooms.includes(toRoom)) return undefined;
-  return `core/${room} may import ${rule.rooms.map((name) => `core/${name}`).join(', ') || 'no other folder'}`;
+  // A spec may start a whole application.
+  if (isSpec) return undefined;
+  if (room === 'jobs' && toRoom === room)
+    return brokenOrder(JOBS_FLOORS, 'jobs', subroom ?? '*.ts', toSubroom ?? '*.ts');
+  return brokenOrder(CORE_FLOORS, 'core', room, toRoom ?? to.bare);
 }
 
-function brokenInCrons(from, to) {
-  const [own, other] = [from, to].map(({ folders }) => folders[2] ?? '*.ts');
-  const unknown = [own, other].find((name) => !CRONS_ORDER.includes(name));
-  if (unknown) return `crons/${unknown} needs a place in CRONS_ORDER`;
-  return CRONS_ORDER.indexOf(other) > CRONS_ORDER.indexOf(own)
-    ? `crons/${own} comes before crons/${other}, and must not import it`
-    : undefined;
-}
-
-function brokenInNest(from, to) {
-  if (from.folders[1] === 'crons' && to.folders[1] === 'crons') return brokenInCrons(from, to);
-  const unknown = [from, to]
-    .map(({ folders }) => folders[1])
-    .find((name) => name && !NEST_ORDER.includes(name));
-  if (unknown) return `nest/${unknown} needs a place in NEST_ORDER`;
-  const [own, other] = [from, to].map(({ folders, bare }) => folders[1] ?? bare);
-  return NEST_ORDER.indexOf(other) > NEST_ORDER.indexOf(own)
-    ? `nest/${own} comes before nest/${other}, and must not import it`
-    : undefined;
+function brokenOrder(floors, parent, own, other) {
+  const floorOf = (name) => floors.findIndex((row) => row.includes(name));
+  const unknown = [own, other].find((name) => floorOf(name) < 0);
+  if (unknown) return `${parent}/${unknown} needs a place in scripts/boundaries.mjs`;
+  if (own === other || floorOf(own) < floorOf(other)) return undefined;
+  return `${parent}/${own} does not stand above ${parent}/${other}, and must not import it`;
 }
 
 /** One violation for each import that closes a circle. `graph`: the imports of each file, with their `target`. */
@@ -224,17 +184,16 @@ function brokenByName(from, { name, typesOnly }, isSpec, declared) {
       : 'the page runs in a browser, so it imports only types, Preact and its chart library';
   if (from.lib === 'protocol') return 'protocol depends on nothing';
   if (from.lib === 'core') {
-    const [room] = from.folders;
-    const rule = CORE_ROOMS[room];
-    if (ours) {
-      if (own !== PROTOCOL) return `core may only import ${PROTOCOL}`;
-      return rule?.protocol === 'types' && !typesOnly
-        ? `core/${room} may only import types from protocol`
+    const folder = from.folders.join('/');
+    if (ours && own !== PROTOCOL) return `core may only import ${PROTOCOL}`;
+    if (ours)
+      return DRIVE_NO_MACHINE.test(folder) && !typesOnly && !isSpec
+        ? `core/${folder} may only import types from protocol`
         : undefined;
-    }
-    if (isBuiltin(name)) return mayUseNode(rule, name) ? undefined : `core/${room} must not use Node`;
-    if (rule && !rule.packages.some((pattern) => matches(own, pattern)))
-      return `core/${room} may import ${rule.packages.join(', ') || 'no package'}`;
+    if (isBuiltin(name)) return folder === 'backend' ? 'core/backend must not use Node' : undefined;
+    const [plain] = WITHOUT_NEST.exec(folder) ?? [];
+    if (plain && (own.startsWith('@nestjs/') || own === 'rxjs'))
+      return `core/${plain} must not import ${own}`;
     if (TYPES_ONLY.includes(own) && !typesOnly && !isSpec) return `core may only import types of ${own}`;
   } else if (ours) {
     const allowed = from.lib === 'testing' ? [CORE, PROTOCOL, TESTING] : [CORE];
@@ -259,7 +218,12 @@ export function violations(files, declared) {
     if (from.top === 'libs' && !isSpec) graph.set(path, []);
 
     const room = from.folders[0];
-    if (from.home === 'libs/core' && room !== undefined && path.includes('/src/') && !CORE_ROOMS[room])
+    if (
+      from.home === 'libs/core' &&
+      room !== undefined &&
+      path.includes('/src/') &&
+      !CORE_FLOORS.flat().includes(room)
+    )
       found.push({
         path,
         line: 1,

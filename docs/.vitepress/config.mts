@@ -89,6 +89,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   ],
   Internals: [
     ['Architecture', 'architecture'],
+    ['A node', 'internals/node'],
     ['Rules', 'internals/rules'],
   ],
 };

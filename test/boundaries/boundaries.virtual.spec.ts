@@ -13,12 +13,22 @@ const IMPURE = 'protocol must not use a clock, random numbers or the environment
 
 describe('boundaries', () => {
   it.each([
-    ["import type { A } from '../store/a.js';", 'node/events comes before nest/store'],
-    ["import type { A } from '../cluster.js';", 'node/events comes before nest/cluster'],
-    ["declare module '../store/a.js' {}", 'node/events comes before nest/store'],
-    ["import '../shards/a.js';", 'support/shards needs a place'],
-  ])('keep the Nest layer in one direction: %s', (text, rule) => {
-    expect(broken('libs/core/src/node/events/a.ts', text)).toEqual([expect.stringContaining(rule)]);
+    ['node', "import type { A } from '../store/a.js';", 'core/node does not stand above core/store'],
+    ['node', "declare module '../store/a.js' {}", 'core/node does not stand above core/store'],
+    ['node', "import '../shards/a.js';", 'core/shards needs a place'],
+    ['node', "import '../index.js';", 'core/index needs a place'],
+    [
+      'store',
+      "import type { A } from '../engine/store/a.js';",
+      'core/store does not stand above core/engine',
+    ],
+    ['locks', "import '../mesh/registers/a.js';", 'core/locks does not stand above core/mesh'],
+    ['mesh', "import '../engine/a.js';", 'core/mesh does not stand above core/engine'],
+    ['engine', "import '../mesh/a.js';", 'core/engine does not stand above core/mesh'],
+    ['support', "import '../codecs/a.js';", 'core/support does not stand above core/codecs'],
+    ['strategies', "import '../channels/a.js';", 'core/strategies does not stand above core/channels'],
+  ])('keep core in one direction: %s, %s', (folder, text, rule) => {
+    expect(broken(`libs/core/src/${folder}/a.ts`, text)).toEqual([expect.stringContaining(rule)]);
   });
 
   it('find a circle of types', () => {
@@ -52,51 +62,41 @@ describe('boundaries', () => {
       "import './store/b.js';",
       'combine the machines',
     ],
-    ['ports: no Node', 'libs/core/src/support/a.ts', "import 'node:net';", 'core/ports must not use Node'],
-    ['ports: no room', 'libs/core/src/support/a.ts', "import '../wire/b.js';", 'no other folder'],
     [
-      'ports: types',
-      'libs/core/src/support/a.ts',
+      'backend: no Node',
+      'libs/core/src/backend/a.ts',
+      "import 'node:net';",
+      'core/backend must not use Node',
+    ],
+    [
+      'codecs: types',
+      'libs/core/src/codecs/a.ts',
       "import { x } from '@nest-cluster/protocol';",
       'only import types',
     ],
     [
-      'wire: no engine',
-      'libs/core/src/codecs/a.ts',
-      "import '../planes/b.js';",
-      'core/wire may import core/ports',
-    ],
-    [
-      'wire: no nest',
-      'libs/core/src/codecs/a.ts',
+      'links: no Nest',
+      'libs/core/src/mesh/links/a.ts',
       "import '@nestjs/common';",
-      'core/wire may import no package',
+      'core/mesh/links must not import',
     ],
     [
-      'nest: types',
-      'libs/core/src/support/a.ts',
+      'channels: no rxjs',
+      'libs/core/src/channels/bus/a.ts',
+      "import 'rxjs';",
+      'core/channels must not import',
+    ],
+    [
+      'tracing: types',
+      'libs/core/src/telemetry/a.ts',
       "import { trace } from '@opentelemetry/api';",
       'only import types',
-    ],
-    ['planes: no nest', 'libs/core/src/support/a.ts', "import '../nest/b.js';", 'core/ports, core/wire'],
-    [
-      'engine: no package',
-      'libs/core/src/support/a.ts',
-      "import 'rxjs';",
-      'core/planes may import no package',
     ],
     [
       'strategies apart',
       'libs/core/src/strategies/dns/a.ts',
       "import '../epmd/b.js';",
       'do not import each other',
-    ],
-    ['strategies: ports', 'libs/core/src/strategies/dns/a.ts', "import '../../planes/b.js';", 'core/ports'],
-    [
-      'nest: no wire',
-      'libs/core/src/support/a.ts',
-      "import '../wire/b.js';",
-      'core/nest may import core/planes',
     ],
     ['no stray room', 'libs/core/src/util/a.ts', '', 'core has no folder util'],
     [
@@ -140,13 +140,13 @@ describe('boundaries', () => {
       'the order of the folders of jobs',
       'libs/core/src/jobs/storing/a.ts',
       "import '../running/b.js';",
-      'crons/storing comes before crons/running',
+      'jobs/storing does not stand above jobs/running',
     ],
     [
       'a folder of jobs without a place',
       'libs/core/src/jobs/other/a.ts',
       "import '../timing/b.js';",
-      'CRONS_ORDER',
+      'jobs/other needs a place',
     ],
     ['tests by name', 'test/cluster/a.spec.ts', "import '../../libs/core/src/index.js';", 'by package name'],
     [
@@ -204,25 +204,19 @@ describe('boundaries', () => {
       "import '../event.js'; import './b.js'; Math.max(1, 2); input.process();",
     ],
     ['libs/protocol/src/store/a.spec.ts', "import 'node:fs'; import 'fast-check'; Date.now();"],
-    ['libs/core/src/index.ts', "export * from './nest/module.js'; export * from './wire/codec.js';"],
+    ['libs/core/src/index.ts', "export * from './module/index.js'; export * from './codecs/body.js';"],
+    ['libs/core/src/module/backends.ts', "import '../mesh/a.js'; import '../engine/b.js';"],
+    ['libs/core/src/codecs/a.ts', "import { ClusterError, type B } from '@nest-cluster/protocol';"],
+    ['libs/core/src/mesh/links/a.ts', "import 'node:tls'; import '../../codecs/b.js';"],
     [
-      'libs/core/src/support/a.ts',
-      "import type { A } from '@nest-cluster/protocol'; import { type B } from '@nest-cluster/protocol';",
+      'libs/core/src/strategies/dns/a.ts',
+      "import '../../support/b.js'; import 'node:dns'; import '../define-strategy.js';",
     ],
     [
-      'libs/core/src/codecs/a.ts',
-      "import { ClusterError, type B } from '@nest-cluster/protocol'; import 'node:tls';",
+      'libs/core/src/locks/a.ts',
+      "import '@nestjs/common'; import '../store/b.js'; import '../backend/c.js';",
     ],
-    [
-      'libs/core/src/support/a.ts',
-      "import { step } from '@nest-cluster/protocol'; import '../wire/b.js'; import '../ports/c.js';",
-    ],
-    ['libs/core/src/strategies/dns/a.ts', "import '../../ports/b.js'; import 'node:dns'; import './c.js';"],
-    [
-      'libs/core/src/support/a.ts',
-      "import '@nestjs/common'; import '../strategies/dns/b.js'; import '../planes/c.js';",
-    ],
-    ['libs/core/src/support/a.spec.ts', "import '@nestjs/testing';"],
+    ['libs/core/src/locks/a.spec.ts', "import '@nestjs/testing'; import '../module/cluster.module.js';"],
     ['libs/kubernetes/src/lease/a.fixture.ts', "import '@nest-cluster/testing';"],
     ['libs/kubernetes/src/a.ts', "import '@nest-cluster/core/internal';"],
     ['libs/testing/src/a.ts', "import '@nest-cluster/core'; import '@nest-cluster/protocol';"],

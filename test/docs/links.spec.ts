@@ -82,20 +82,46 @@ function filesNamedIn(line: string): readonly string[] {
   );
 }
 
-it('the architecture names files and folders that exist', () => {
-  const named = textOf('docs/architecture.md').split('\n').flatMap(filesNamedIn);
-  const isThere = (path: string) =>
-    ['libs', 'libs/core/src', 'libs/protocol/src'].some((folder) => existsSync(join(ROOT, folder, path)));
-  expect(named.length).toBeGreaterThan(30);
-  expect(named.filter((path) => !isThere(path))).toEqual([]);
+it.each(['docs/architecture.md', 'docs/internals/node.md'])(
+  '%s names files and folders that exist',
+  (page) => {
+    const named = textOf(page).split('\n').flatMap(filesNamedIn);
+    const isThere = (path: string) =>
+      ['libs', 'libs/core/src', 'libs/protocol/src'].some((folder) => existsSync(join(ROOT, folder, path)));
+    expect(named.length).toBeGreaterThan(30);
+    expect(named.filter((path) => !isThere(path))).toEqual([]);
+  },
+);
+
+function listFolders(path: string, recursive = false): string[] {
+  return readdirSync(join(ROOT, path), { withFileTypes: true, recursive })
+    .filter((entry) => entry.isDirectory())
+    .map(({ parentPath, name }) => relative(join(ROOT, path), join(parentPath, name)));
+}
+
+it('the architecture lists each folder of core and of the protocol', () => {
+  const table = textOf('docs/architecture.md');
+  const names = [
+    ...listFolders('libs/core/src'),
+    ...listFolders('libs/protocol/src').map((name) => `protocol/src/${name}`),
+  ];
+  expect(names.filter((name) => !table.includes(`\`${name}\``))).toEqual([]);
 });
 
-it('the architecture lists each folder of the protocol', () => {
-  const tree = readFileSync(join(ROOT, 'docs/architecture.md'), 'utf8');
-  const folders = readdirSync(join(ROOT, 'libs/protocol/src'), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory())
-    .map(({ name }) => name);
-  expect(folders.filter((name) => !tree.includes(`\n    ${name}/ `))).toEqual([]);
+it.each(listFolders('libs/core/src', true))(
+  'the README of core/%s has three lines, and names files that exist',
+  (name) => {
+    const folder = join(ROOT, 'libs/core/src', name);
+    const lines = readFileSync(join(folder, 'README.md'), 'utf8').trim().split('\n');
+    expect(lines).toHaveLength(3);
+    expect(lines.flatMap(filesNamedIn).filter((file) => !existsSync(join(folder, file)))).toEqual([]);
+  },
+);
+
+it('each package uses private APIs only in its folder `host`', () => {
+  const files = textOf('docs/internals/private-apis.md').match(/libs\/[\w./-]+\.ts(?=\))/g) ?? [];
+  expect(files.length).toBeGreaterThan(70);
+  expect(files.filter((path) => !/^libs\/[\w-]+\/src\/host\//.test(path))).toEqual([]);
 });
 
 it.each(['CONTRIBUTING.md', 'test/README.md'])('%s names files and folders that exist', (page) => {
