@@ -5,13 +5,9 @@ export async function importOnce(
   locks: ClusterLocks,
   work: (signal: AbortSignal) => Promise<void>,
 ): Promise<boolean> {
-  const lock = await locks.acquire('import', { waitMs: 0 });
+  await using lock = await locks.acquire('import', { waitMs: 0 });
   if (lock === null) return false; // another import is running
-  try {
-    await work(lock.signal);
-    return true;
-  } finally {
-    await lock.release();
-  }
+  await work(lock.signal);
+  return true;
 }
 // #endregion

@@ -1,4 +1,5 @@
 /** A lock as the application sees it. If renewals fail, the signal aborts before another node can get the lock (X1). */
+/// <reference lib="esnext.disposable" preserve="true" />
 import { ClusterError } from '@nest-cluster/protocol';
 import type { LockClaim } from './lock-claim.js';
 
@@ -44,6 +45,11 @@ export class Lock {
   /** Releases the lock. The next node in the queue gets it at once, or when `holdMinMs` has passed. Never rejects. */
   release(): Promise<void> {
     return this.claim.release();
+  }
+
+  /** Releases the lock at the end of the block that declares it with `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
   }
 }
 

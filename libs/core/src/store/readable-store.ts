@@ -9,7 +9,7 @@ import { notReady } from './store-access.js';
 import type { StoreReadOptions } from './store-options.js';
 import { statusOf, type ClusterStoreStatus } from './store-status.js';
 import { StoreSubscriptions, type StoreEvent } from './store-subscriptions.js';
-import { flagOption, noteUnknown, readMs } from '../options/call-options.js';
+import { flagOption, noteUnknown, readMs, isUnset } from '../options/call-options.js';
 import { numberOf } from '../support/typed-value.js';
 import type { Duration, WithDurations } from '../support/duration-options.js';
 import { StoreInternals } from './store-internals.js';
@@ -40,9 +40,7 @@ export abstract class ReadableStore {
    */
   whenReady(timeoutMs?: Duration): Promise<void> {
     return this.turn.spend(
-      this.internals.access.whenReady(
-        typeof timeoutMs === 'string' ? readMs('timeoutMs', timeoutMs) : timeoutMs,
-      ),
+      this.internals.access.whenReady(isUnset(timeoutMs) ? undefined : readMs('timeoutMs', timeoutMs)),
     );
   }
 

@@ -3,6 +3,7 @@
  * here. Each function returns undefined for a value that is invalid or ambiguous.
  */
 import { parseDuration } from './bundled-libraries.js';
+import { hasMonths, totalMs } from './temporal.js';
 
 /** Spaces, and the invisible characters that come with copied text. The look behind keeps the time linear. */
 const PADDING = /^[\s\u200b\u2060]+|(?<![\s\u200b\u2060])[\s\u200b\u2060]+$/g;
@@ -61,17 +62,18 @@ export function isBareNumber(value: unknown): boolean {
 
 /** Months and years have no fixed length. `1M` is a month in libraries for dates, but a minute for `numberOf`. */
 export function namesMonths(value: unknown): boolean {
-  if (typeof value !== 'string') return false;
+  if (typeof value !== 'string') return hasMonths(value);
   const text = unquoted(value);
   if (sumTimes(text.toLowerCase()) !== undefined) return false;
   if (/^p/i.test(text)) return /^p[^t]*\d[ym]/i.test(text);
   return /\d\s*M$/.test(text) || /\d\s*(mos?|months?|y|yrs?|years?)(?![a-z])/i.test(text);
 }
 
-/** A number, or a text such as `60_000`, `1.5s`, `1h30m`, `PT15M` or `64Mi`. Helm writes large numbers as `1e+06`. */
+/** A number, a `Temporal.Duration`, or a text such as `60_000`, `1.5s`, `1h30m`, `PT15M` or `64Mi`. Helm writes large numbers as `1e+06`. */
 export function numberOf(value: unknown, unit: Unit = 'count'): number | undefined {
   if (typeof value === 'number') return value;
-  if (typeof value !== 'string' || isAmbiguousNumber(value)) return undefined;
+  if (typeof value !== 'string') return convertMs(totalMs(value), unit);
+  if (isAmbiguousNumber(value)) return undefined;
   const text = unquoted(value)
     .toLowerCase()
     .replace(/^[1-9]\d{0,2}([_,'\s])\d{3}(?:\1\d{3})*(?!\d)/, (grouped) => grouped.replace(/\D/g, ''));
@@ -83,8 +85,12 @@ export function numberOf(value: unknown, unit: Unit = 'count'): number | undefin
     const factor = SIZES.find(([name]) => name.test(suffix))?.[1];
     return factor && Math.round(Number(digits) * factor);
   }
-  const ms = digits === undefined ? sumTimes(text) : readTime([[text, digits, suffix]]);
-  return ms && unit === 'seconds' ? ms / 1_000 : ms;
+  return convertMs(digits === undefined ? sumTimes(text) : readTime([[text, digits, suffix]]), unit);
+}
+
+function convertMs(ms: number | undefined, unit: Unit): number | undefined {
+  if (unit === 'seconds') return ms && ms / 1_000;
+  return unit === 'milliseconds' ? ms : undefined;
 }
 
 /** The milliseconds of `1h30m` or `pt15m`. */

@@ -3,13 +3,16 @@ import { setImmediate, setTimeout } from 'node:timers';
 import { types } from 'node:util';
 import { TIMER_MAX_MS, type Cancel, type Runtime } from './runtime.js';
 import { seededRandom } from '@nest-cluster/protocol';
+import type { PointInTime, Duration } from './duration-options.js';
+import { isTemporalTime } from './temporal.js';
+import { numberOf } from './typed-value.js';
 
 /** The start of virtual time. */
 export interface VirtualTimeOptions {
   /** Determines all random choices, such as the first leader. A whole number; default 1. */
   readonly seed?: number;
   /** The date at the start. Default: `2030-01-01T00:00:30Z`. */
-  readonly now?: Date | number | string;
+  readonly now?: PointInTime;
 }
 
 interface Timer {
@@ -82,21 +85,21 @@ export class VirtualTime {
   }
 
   /** Lets `ms` milliseconds pass, with every timer at its time. */
-  async advance(ms: number): Promise<void> {
+  async advance(ms: Duration): Promise<void> {
     await this.run(ms, () => false);
   }
 
   /** Moves the clocks at once, as if all processes had been paused for `ms` milliseconds. Timers fire late, and leases expire. */
-  async skip(ms: number): Promise<void> {
+  async skip(ms: Duration): Promise<void> {
     await this.advance(0);
     this.mono += checked(ms);
     await this.advance(0);
   }
 
   /** Lets time pass until `holds` returns true. Rejects with the description after `timeoutMs` milliseconds, by default 60,000. */
-  async eventually(what: string, holds: () => unknown, timeoutMs = TIMEOUT_MS): Promise<void> {
+  async eventually(what: string, holds: () => unknown, timeoutMs: Duration = TIMEOUT_MS): Promise<void> {
     if (!(await this.run(timeoutMs, holds)))
-      throw new Error(`timeout after ${timeoutMs} ms of virtual time: ${what}`);
+      throw new Error(`timeout after ${checked(timeoutMs)} ms of virtual time: ${what}`);
   }
 
   /**
@@ -119,7 +122,7 @@ export class VirtualTime {
   }
 
   /** Resolves with true as soon as `isDone` does, or with false after `ms`. Calls at the same time share their steps. */
-  private async run(ms: number, isDone: () => unknown): Promise<boolean> {
+  private async run(ms: Duration, isDone: () => unknown): Promise<boolean> {
     const limit = { at: this.mono + checked(ms), isChecking: false };
     const check = (): unknown => {
       const answer = isDone();
@@ -205,12 +208,13 @@ export class VirtualTime {
 
 /** The date at the start, in milliseconds since 1970. By default not a full minute, at which most jobs are due. */
 export function startOf({ now = '2030-01-01T00:00:30Z' }: VirtualTimeOptions): number {
-  const start = new Date(now).getTime();
+  const start = isTemporalTime(now) ? now.epochMilliseconds : new Date(now).getTime();
   if (start >= 0) return start;
   throw new RangeError(`now is ${String(now)}; it must be a date from 1970 on, such as 2030-01-01T02:59:00Z`);
 }
 
-function checked(ms: number): number {
+function checked(given: Duration): number {
+  const ms = numberOf(given, 'milliseconds') ?? NaN;
   if (Number.isFinite(ms) && ms >= 0) return Math.ceil(ms);
-  throw new RangeError(`the duration is ${String(ms)}; it must be a number of milliseconds, 0 or more`);
+  throw new RangeError(`the duration is ${String(given)}; it must be a number of milliseconds, 0 or more`);
 }

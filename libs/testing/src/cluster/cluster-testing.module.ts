@@ -3,7 +3,7 @@
  * leadership are real. The network is in memory, and tests can partition it. There are no sockets or worker
  * threads. Time is real, with short leases and probes, or virtual.
  */
-import type { ClusterOptions, WithDurations } from '@nest-cluster/core';
+import type { ClusterOptions, WithDurations, Duration } from '@nest-cluster/core';
 import {
   leadershipSettings,
   MemoryDisk,
@@ -105,7 +105,7 @@ export class ClusterTestingModule {
   }
 
   /** Resolves when all running nodes see each other and agree on a running leader. */
-  settled(timeoutMs?: number): Promise<void> {
+  settled(timeoutMs?: Duration): Promise<void> {
     return this.eventually('the cluster has settled', () => this.isSettled(), timeoutMs);
   }
 
@@ -115,7 +115,7 @@ export class ClusterTestingModule {
   }
 
   /** Lets `ms` milliseconds of virtual time pass, with every timer of the nodes at its time. */
-  async advance(ms: number): Promise<void> {
+  async advance(ms: Duration): Promise<void> {
     await this.virtualTime('advance').advance(ms);
   }
 
@@ -123,7 +123,7 @@ export class ClusterTestingModule {
    * Moves virtual time by `ms` milliseconds at once, as if all nodes had been paused: leases and locks expire, and jobs miss their
    * ticks. For hours and days, in which `advance` would renew each lease.
    */
-  async skip(ms: number): Promise<void> {
+  async skip(ms: Duration): Promise<void> {
     await this.virtualTime('skip').skip(ms);
   }
 
@@ -131,7 +131,7 @@ export class ClusterTestingModule {
    * Lets time pass until `holds` returns true. Rejects with the description after `timeoutMs` milliseconds: by default 60,000 of
    * virtual time, or 10,000 of real time.
    */
-  eventually(what: string, holds: () => unknown, timeoutMs?: number): Promise<void> {
+  eventually(what: string, holds: () => unknown, timeoutMs?: Duration): Promise<void> {
     return this.time?.eventually(what, holds, timeoutMs) ?? eventually(what, holds, timeoutMs);
   }
 

@@ -123,6 +123,7 @@ export class FakeLocks {
         return !grant.ending.signal.aborted;
       },
       release: async () => this.#end(grant, 'the lock was released'),
+      [Symbol.asyncDispose]: () => lock.release(),
     };
     return lock as Lock;
   }

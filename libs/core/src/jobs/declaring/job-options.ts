@@ -22,6 +22,7 @@ import { handlerKeyOf, keyOf } from '../storing/keys-and-encoding.js';
 import { readRetry, type RetryFunction } from './retry-option.js';
 import { HANDLER_HINTS, JOB_HINTS } from './bull-hints.js';
 import { checkHandler, choice, duration, whole, zoneOf } from './option-values.js';
+import type { Duration } from '../../support/duration-options.js';
 
 /** Options that `@ClusterCron()` and `@OnClusterSchedule()` share. Durations are milliseconds, or texts such as `30s`. */
 export interface ClusterRunOptions {
@@ -43,19 +44,19 @@ export interface ClusterRunOptions {
    */
   readonly attempts?: number;
   /** Delay after the first run that throws, in milliseconds. It doubles with each further one, up to an hour. Default 1 s. */
-  readonly backoffMs?: number | string;
+  readonly backoffMs?: Duration;
   /** After this many milliseconds, the signal aborts and the run counts as failed. Default: no limit. */
-  readonly timeoutMs?: number | string;
+  readonly timeoutMs?: Duration;
   /**
    * A tick that is overdue by more than this many milliseconds is dropped. Default: none, or a second with `missed: 'skip'`. If you
    * set it, it also ends late repetitions of a tick, unless it is too short for the first retry.
    */
-  readonly threshold?: number | string;
+  readonly threshold?: Duration;
   /**
    * `ClusterCrons.listRuns()` shows each attempt for this many milliseconds, and 0 switches that off. Default: the `keepRunsMs` of
    * the module.
    */
-  readonly keepRunsMs?: number | string;
+  readonly keepRunsMs?: Duration;
   /** This node does not run the method. Default false. */
   readonly disabled?: boolean;
 }
@@ -81,7 +82,7 @@ export interface ClusterCronOptions extends ClusterRunOptions {
    * This node starts no tick for this many milliseconds after its own start. Ticks that become due meanwhile count as `missed`.
    * Default 0.
    */
-  readonly initialDelay?: number | string;
+  readonly initialDelay?: Duration;
   /**
    * Exists for compatibility with `@Cron()`. The default is true, and false has no effect, because the runs of a job do not overlap.
    */
@@ -112,7 +113,7 @@ export interface ClusterScheduleOptions<Data = unknown> extends ClusterRunOption
    * A schedule with `at` whose last attempt has failed is deleted after so many milliseconds. Default: it stays. Redis keeps only
    * the latest 10,000, and without the index they are also limited to 8 MiB.
    */
-  readonly keepFailedMs?: number | string;
+  readonly keepFailedMs?: Duration;
 }
 
 /** What a decorator says about its method. */

@@ -4,6 +4,8 @@ import { checkKey } from '../../codecs/store-key.js';
 import { choiceOf, namesMonths, numberOf, unquoted } from '../../support/typed-value.js';
 import { invalidOption, isUnset, readMs } from '../../options/call-options.js';
 import { zoneOfOffset } from '../timing/cron-expression.js';
+import type { PointInTime } from '../../support/duration-options.js';
+import { isTemporal, isTemporalTime } from '../../support/temporal.js';
 
 export const SPAN_MAX_MS = 10 * 366 * 86_400_000;
 const HANDLER_BYTES_MAX = 128;
@@ -12,7 +14,7 @@ const NAME_BYTES_MAX = 256;
 const AT_MIN = 1e11;
 const AT_MAX = Date.UTC(9999, 11, 31);
 const INSTANT_RULE =
-  'a Date, milliseconds since 1970 such as Date.now() + 60_000, or a text such as 2030-01-31T08:00:00Z';
+  'a Date, a Temporal.Instant or ZonedDateTime, milliseconds since 1970 such as Date.now() + 60_000, or a text such as 2030-01-31T08:00:00Z';
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)T[\d:.]+(?:Z|[+-]\d\d:\d\d)$/;
 
 /** Throws `CLUSTER_KEY_INVALID`. */
@@ -72,10 +74,17 @@ export function zoneOf(
   return zoneOfOffset(minutes);
 }
 
-export function instantOf(name: string, at: Date | number | string | undefined, rule = INSTANT_RULE): number {
-  const instant = typeof at === 'string' ? parsedTime(unquoted(at)) : Math.ceil(Number(at));
+export function instantOf(name: string, at: PointInTime | undefined, rule = INSTANT_RULE): number {
+  const instant = readTime(at);
   if (instant >= AT_MIN && instant <= AT_MAX) return instant;
   throw invalidOption(name, at, rule);
+}
+
+function readTime(at: PointInTime | undefined): number {
+  if (typeof at === 'string') return parsedTime(unquoted(at));
+  if (isTemporalTime(at)) return at.epochMilliseconds;
+  // The other values of Temporal lack a zone or a day, and throw when they are taken for a number.
+  return isTemporal(at) ? NaN : Math.ceil(Number(at));
 }
 
 /** `Date.parse` alone reads a time without an offset by the zone of this host, and 30 February as a day in March. */

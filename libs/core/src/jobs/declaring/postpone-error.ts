@@ -1,8 +1,9 @@
 import { types } from 'node:util';
-import type { Duration } from '../../support/duration-options.js';
+import type { Duration, TemporalTime } from '../../support/duration-options.js';
 import { isBareNumber } from '../../support/typed-value.js';
 import { invalidOption } from '../../options/call-options.js';
 import { instantOf, readDelay } from './option-values.js';
+import { isTemporalTime } from '../../support/temporal.js';
 
 /** A job or a handler of schedules throws this error to run the same tick later. That uses no attempt, and is no failure. */
 export class PostponeError extends Error {
@@ -10,8 +11,8 @@ export class PostponeError extends Error {
   /** The time of the next run, or the milliseconds until then. */
   readonly until: Date | number;
 
-  /** Takes a duration such as `'60s'`, or a `Date`. A time that has passed lasts 100 ms. Throws `CLUSTER_OPTIONS_INVALID` for anything else, also for a text without a unit. */
-  constructor(until: Duration | Date) {
+  /** Takes a duration such as `'60s'`, or a time as a `Date` or of Temporal. A time that has passed lasts 100 ms. Throws `CLUSTER_OPTIONS_INVALID` for anything else, also for a text without a unit. */
+  constructor(until: Duration | Date | TemporalTime) {
     super('the run is postponed');
     // Such a text usually comes from the header Retry-After, which has seconds.
     if (isBareNumber(until))
@@ -20,11 +21,12 @@ export class PostponeError extends Error {
         until,
         'a number of milliseconds, or a text with a unit, such as 120s',
       );
-    this.until = types.isDate(until)
-      ? new Date(
-          instantOf('the time of a PostponeError', until, 'a valid Date, such as new Date(seconds * 1000)'),
-        )
-      : readDelay('the duration of a PostponeError', until, 'a Date');
+    this.until =
+      types.isDate(until) || isTemporalTime(until)
+        ? new Date(
+            instantOf('the time of a PostponeError', until, 'a valid Date, such as new Date(seconds * 1000)'),
+          )
+        : readDelay('the duration of a PostponeError', until, 'a Date');
   }
 }
 

@@ -3,6 +3,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { flagOf, numberOf } from '../../support/typed-value.js';
 import { invalidOption, isUnset } from '../../options/call-options.js';
 import type { ClusterTick } from './tick-and-events.js';
+import type { Duration } from '../../support/duration-options.js';
 
 /**
  * Decides what follows a run that has thrown or timed out. It returns the delay in milliseconds or as a text such as `30s`, false to give
@@ -10,7 +11,7 @@ import type { ClusterTick } from './tick-and-events.js';
  */
 export type RetryFunction<Data = unknown> = {
   // A method, so that an application can annotate the parameters with its own types.
-  retry(this: void, error: unknown, tick: ClusterTick<Data>): number | string | false | undefined;
+  retry(this: void, error: unknown, tick: ClusterTick<Data>): Duration | false | undefined;
 }['retry'];
 
 /** Returns undefined if the option is not set. */

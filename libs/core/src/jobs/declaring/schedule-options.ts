@@ -5,18 +5,16 @@ import { scheduleOf } from '../timing/cron-expression.js';
 import { describeRecurrence, readRecurrence } from '../timing/recurrence.js';
 import { SCHEDULE_HINTS } from './bull-hints.js';
 import { checkHandler, checkNames, choice, instantOf, readDelay, readSpan, zoneOf } from './option-values.js';
+import type { PointInTime, Duration } from '../../support/duration-options.js';
 
 /** A schedule for `ClusterCrons.schedule()`. It has one of `at`, `delay`, `cron` and `every`. */
 export interface ClusterSchedule<Data = unknown> {
   /** Identifies the schedule among those of its handler. At most 256 bytes. */
   readonly name: string;
-  /**
-   * Runs the schedule once, at this time. Pass a `Date`, milliseconds since 1970, or an ISO string with an offset. A past time is
-   * due at once.
-   */
-  readonly at?: Date | number | string;
+  /** Runs the schedule once, at this time. A past time is due at once. */
+  readonly at?: PointInTime;
   /** Runs the schedule once, so long after the call by the clock of the cluster. Pass milliseconds, or a text such as `15m`. A negative one acts as 0. */
-  readonly delay?: number | string;
+  readonly delay?: Duration;
   /** A cron expression. */
   readonly cron?: string;
   /** Time zone of the expression. Default `UTC`. */
@@ -25,14 +23,14 @@ export interface ClusterSchedule<Data = unknown> {
    * An interval of at least a second, in milliseconds or as a text such as `90m`. The first tick is at `startAt`, or one interval after
    * the first call. A call with the same interval keeps the times of the ticks.
    */
-  readonly every?: number | string;
+  readonly every?: Duration;
   /**
    * With `cron` or `every`: no tick is earlier. It takes the same values as `at`. If it was over five seconds ago, the ticks since then
    * are reported as missed, and do not run.
    */
-  readonly startAt?: Date | number | string;
+  readonly startAt?: PointInTime;
   /** With `cron` or `every`: no tick is later. The schedule is deleted after its last tick. */
-  readonly endAt?: Date | number | string;
+  readonly endAt?: PointInTime;
   /** What the handler receives, up to 16 KiB or `scheduleDataBytesMax`. An instance of a class arrives as its `toJSON()` or its own fields. */
   readonly data?: Data;
 }

@@ -4,6 +4,7 @@ import { checkKey } from '../../codecs/store-key.js';
 import { firstRunIdAt } from '../../backend/run-log.js';
 import { flagOption, invalidOption, isUnset, noteUnknown } from '../../options/call-options.js';
 import { choice, instantOf, whole } from '../declaring/option-values.js';
+import type { PointInTime } from '../../support/duration-options.js';
 
 /** A row of the history: an attempt that has ended, or work that was cancelled or missed. */
 export interface ClusterRun extends EndedRun {
@@ -26,9 +27,9 @@ export interface RunQuery {
   /** What became of the runs. */
   readonly result?: EndedRunResult | undefined;
   /** The earliest `startedAt`: a `Date`, milliseconds since 1970, or an ISO string with an offset. */
-  readonly since?: Date | number | string | undefined;
+  readonly since?: PointInTime | undefined;
   /** Only runs with an earlier `startedAt`. */
-  readonly until?: Date | number | string | undefined;
+  readonly until?: PointInTime | undefined;
   /** The `next` of the page before. */
   readonly after?: string | null | undefined;
   /** Most runs on the page, up to 1,000. Default 100. */
