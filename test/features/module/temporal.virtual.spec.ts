@@ -1,5 +1,5 @@
 /** A value of Temporal acts like the number of its milliseconds, and `await using` like `release()`. */
-import { Injectable } from '@nestjs/common';
+import { Injectable, type Type } from '@nestjs/common';
 import {
   ClusterBus,
   ClusterCrons,
@@ -37,7 +37,7 @@ class Worker {
 }
 
 describe('on a node', () => {
-  const get = <Type>(type: new (...args: never[]) => Type): Type => cluster.node('node-1').get(type);
+  const get = <Provider>(type: Type<Provider>): Provider => cluster.node('node-1').get(type);
   const schedule = (times: Omit<ClusterSchedule, 'name'>) =>
     cluster.finish(get(ClusterCrons).schedule('mail', { name: 'ada', ...times }));
 

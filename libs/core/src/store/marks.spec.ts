@@ -1,5 +1,5 @@
 import type { StoreRevision } from '../backend/store-provider.js';
-import type { ReservedStore } from '../node/node-part.js';
+import type { ReservedStore } from '../backend/mirrored-store.js';
 import { conditionFailed } from './conditional-store.js';
 import { renewMark } from './marks.js';
 
