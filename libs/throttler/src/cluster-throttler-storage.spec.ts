@@ -15,7 +15,7 @@ describe('ClusterThrottlerStorage', () => {
     keys: () => [],
     subscribe: jest.fn(),
     peek,
-    changeEntry,
+    internals: { changeEntry },
     set: () => Promise.resolve(),
   } as unknown as ClusterStore;
   const cluster = { self: { name: 'a' }, nodes: [] } as unknown as Cluster;

@@ -73,7 +73,8 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
     noteUnknown('ClusterThrottlerStorage', options, ['exact']);
     this.exactCounts = flagOption('exact', options.exact, true) ? new ExactCounts(store) : undefined;
     // A mock of the store has no such counts.
-    this.inEngine = store.internals && new CountsInEngine(store.internals.requestCounts, runtimeOf(store));
+    const counts = store.internals?.requestCounts;
+    this.inEngine = counts && new CountsInEngine(counts, runtimeOf(store));
     this.exactKeyAt = flagOption('exact', options.exact, false) ? 0 : 1;
   }
 
@@ -227,7 +228,7 @@ export class ClusterThrottlerStorage implements ThrottlerStorage {
 
   /** `failed` has logged it. A mock of the store has no budget. */
   private warnOfInexactLimits(error: unknown): void {
-    this.store.internals?.budget.warnings.hold(
+    this.store.internals?.budget?.warnings.hold(
       'CLUSTER_COUNTS_ALONE',
       `the throttler of this node counts requests alone, so clients can exceed their limits: ${messageOf(error)}`,
       { lastsMs: ALONE_MS },

@@ -7,7 +7,7 @@ import {
   type EngineRecords,
   type Lock,
 } from '@nest-cluster/core';
-import { PermitSearch, RateCall } from '@nest-cluster/core/internal';
+import { PermitSearch, RateCall, StoreInternals } from '@nest-cluster/core/internal';
 import { ClusterSessions } from '@nest-cluster/session';
 import { MemoryEngine } from '@nest-cluster/testing';
 import { FaultyNodes, type Backend } from '../../simulation/faulty-nodes.js';
@@ -155,12 +155,13 @@ function withAnotherSlot(this: PermitSearch): unknown {
 }
 
 async function withoutCondition(
-  this: ClusterStore,
+  this: StoreInternals,
   key: string,
   change: (value: unknown) => unknown,
 ): Promise<boolean> {
-  const next = change((await this.read(key)).value);
-  if (next !== undefined) await this.set(key, next);
+  const store = this.providers.get(ClusterStore);
+  const next = change((await store.read(key)).value);
+  if (next !== undefined) await store.set(key, next);
   return next !== undefined;
 }
 
@@ -178,12 +179,12 @@ it.each<[string, string, Workload, object, string, (...args: never[]) => unknown
     'a turn is reserved without a condition',
     'Z3',
     rates,
-    ClusterStore.prototype,
+    StoreInternals.prototype,
     'changeEntry',
     withoutCondition,
   ],
   ['there is one slot too many', 'Z6', permits, PermitSearch.prototype, 'findPermit', withAnotherSlot],
-  ['a touch has no condition', 'Z1', sessions, ClusterStore.prototype, 'changeEntry', withoutCondition],
+  ['a touch has no condition', 'Z1', sessions, StoreInternals.prototype, 'changeEntry', withoutCondition],
   ['a logout leaves no marker', 'Z1', sessions, ClusterStore.prototype, 'set', withoutMarker],
   [
     'a session is read from the copy of its node',
