@@ -70,7 +70,7 @@ const NEEDS = {
   'test/integration/engines/redis': ['redis-server'],
   'test/integration/epmd': ['erl', 'epmd'],
   'test/features/alerts/stories': ['promtool'],
-  'test/integration/kubernetes-client-2': ['Linux', 'a package registry', 'etcd', 'kube-apiserver'],
+  'test/integration/kubernetes-client-1': ['Linux', 'a package registry', 'etcd', 'kube-apiserver'],
   'test/integration/prometheus': ['prometheus', 'promtool'],
   'test/long/alert-setups': ['promtool'],
   'test/long/compose': ['root', 'ip', 'curl', 'a package registry'],

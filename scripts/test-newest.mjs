@@ -19,7 +19,7 @@ const SPECS = [
   'libs/(aws|cache|graphql|locks|microservices|postgres|prometheus|redis|session|socket-io|terminus|throttler)/src/',
   'test/features/(cache|sessions|socket-io|throttler)/[^/]*(?<![.]long)[.]spec',
   'test/integration/engines/connections',
-  'test/integration/kubernetes-client-2',
+  'test/integration/kubernetes-client-1',
   'test/long/peers',
 ];
 /** The other tests of these specs bound time, or install the lowest versions. */

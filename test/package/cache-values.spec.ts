@@ -1,4 +1,4 @@
-/** The cache and forwarded results with class-transformer and with Keyv 6, which the checkout does not have. */
+/** The cache and forwarded results with class-transformer, which the checkout does not have, and with both versions of Keyv. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ interface Transformer {
 
 const workshop = mkdtempSync(join(tmpdir(), 'nest-cluster-cache-'));
 writeFileSync(join(workshop, 'package.json'), '{ "private": true }');
-const PACKAGES = ['keyv@5', 'keyv6@npm:keyv@6', 'class-transformer@0.5', 'manager8@npm:cache-manager@8'];
+const PACKAGES = ['keyv@5', 'keyv6@npm:keyv@6', 'class-transformer@0.5', 'manager7@npm:cache-manager@7'];
 run(workshop, 'npm', [
   'install',
   '--no-audit',
@@ -170,7 +170,7 @@ describe.each([
     ]);
     expect([await plain.has('ours'), await cluster.finish(plain.has('none'))]).toEqual([true, false]);
     const listed: unknown[] = [];
-    for await (const entry of plain.iterator?.(undefined) ?? []) listed.push(entry);
+    for await (const entry of plain.iterator()) listed.push(entry);
     expect(listed.sort()).toEqual([
       ['ours', value],
       ['theirs', value],
@@ -178,8 +178,8 @@ describe.each([
   });
 
   it.each([
-    [7, createCache],
-    [8, installed<{ createCache: typeof createCache }>('manager8/dist/index.cjs').createCache],
+    [8, createCache],
+    [7, installed<{ createCache: typeof createCache }>('manager7/dist/index.cjs').createCache],
   ])('lets a loaded value expire as wrap() of cache-manager %i does', async (_, create) => {
     const { store } = cluster.node('a');
     const cache = create({
@@ -214,7 +214,7 @@ describe.each([
     await cluster.advance(1_000);
     expect(await cacheOf('b').mget(['loaded', 'written'])).toEqual([undefined, undefined]);
     const listed: unknown[] = [];
-    for await (const entry of other.iterator?.(undefined) ?? []) listed.push(entry);
+    for await (const entry of other.iterator()) listed.push(entry);
     expect(listed).toEqual([['kept', 1]]);
   });
 });

@@ -1,4 +1,4 @@
 import { Keyv } from 'keyv';
 
-/** `npm run test:newest` has Keyv 6, whose differences docs/reference/store.md names. */
+/** The specs of the cache also run with Keyv 5. docs/reference/store.md names the differences. */
 export const IS_KEYV_6 = 'serialization' in new Keyv();

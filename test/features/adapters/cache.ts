@@ -16,7 +16,7 @@ const TTLS = [undefined, 0, HOUR_MS, 365 * 24 * HOUR_MS, String(HOUR_MS) as neve
 
 async function listEntries(keyv: Keyv): Promise<[string, unknown][]> {
   const entries: [string, unknown][] = [];
-  for await (const entry of keyv.iterator!(undefined)) entries.push(entry as [string, unknown]);
+  for await (const entry of keyv.iterator()) entries.push(entry as [string, unknown]);
   return entries;
 }
 
@@ -77,16 +77,10 @@ export function compareCaches(setup: Setup): void {
         takesLarge: await keyv.set('large', 'x'.repeat(2 ** 20)),
       };
     });
+    const alike = { ofListedKey: 1, deletesSome: [true, false], takesFraction: true };
     expect(await Promise.all(results)).toEqual([
-      { listsWholeKey: false, ofListedKey: 1, deletesSome: false, takesFraction: true, takesLarge: false },
-      {
-        listsWholeKey: true,
-        ofListedKey: 1,
-        deletesSome: true,
-        afterNegativeTtl: 1,
-        takesFraction: false,
-        takesLarge: true,
-      },
+      { ...alike, listsWholeKey: false, takesLarge: false },
+      { ...alike, listsWholeKey: true, takesLarge: true },
     ]);
   });
 }

@@ -116,6 +116,6 @@ it.each([
     options,
   );
   const listed: unknown[] = [];
-  for await (const entry of plain.iterator?.(undefined) ?? []) listed.push(entry);
+  for await (const entry of plain.iterator()) listed.push(entry);
   expect(listed).toEqual([['key', IS_KEYV_6 ? new Date(5) : at]]);
 });

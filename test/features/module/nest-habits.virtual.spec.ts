@@ -136,7 +136,7 @@ describe('a node', () => {
       for (const key of keys) await cluster.finish(keyv.set(key, 1));
       const listKeys = async (nests = false): Promise<string[]> => {
         const found: string[] = [];
-        for await (const [key] of keyv.iterator?.(undefined) ?? []) {
+        for await (const [key] of keyv.iterator()) {
           found.push(String(key));
           if (nests) expect(await listKeys()).toEqual(keys);
         }

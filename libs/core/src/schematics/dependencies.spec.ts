@@ -8,7 +8,7 @@ describe('the dependencies that nest add adds', () => {
   it('are only clients after an installation from git', () => {
     const present = { 'nest-cluster': 'git+file:///nest-cluster' };
     expect(missingFor([TERMINUS, '@nest-cluster/kubernetes'], present, always)).toEqual({
-      '@kubernetes/client-node': '^1.4.0',
+      '@kubernetes/client-node': '^2.0.3',
     });
   });
 

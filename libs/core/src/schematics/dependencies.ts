@@ -7,10 +7,10 @@ const SCOPE = '@nest-cluster/';
 const CORE_TARBALL = /nest-cluster-core(?=-[^/]+\.tgz$)/u;
 /** Only npm and pnpm install peers, and an installation from git declares none. */
 const CLIENTS: Readonly<Record<string, Dependencies>> = {
-  '@nest-cluster/kubernetes': { '@kubernetes/client-node': '^1.4.0' },
-  '@nest-cluster/nats': { '@nats-io/transport-node': '^3.0.0' },
-  '@nest-cluster/postgres': { pg: '^8.11.0' },
-  '@nest-cluster/redis': { ioredis: '^5.0.0' },
+  '@nest-cluster/kubernetes': { '@kubernetes/client-node': '^2.0.3' },
+  '@nest-cluster/nats': { '@nats-io/transport-node': '^3.5.0' },
+  '@nest-cluster/postgres': { pg: '^8.23.1' },
+  '@nest-cluster/redis': { ioredis: '^6.2.0' },
 };
 
 /** Packages that show that an application already runs a server. */

@@ -35,17 +35,15 @@ const scalar = fc.constantFrom<unknown>(
   2n ** 70n,
   '1,number 1',
 );
-const { item } = fc.letrec<{ item: unknown; member: unknown }>((tie) => ({
-  // For some sets and maps with such members, `isDeepStrictEqual` throws on Node 22 and 24 (nodejs/node#64433).
-  member: tie('item').filter((member) => member !== null && member !== undefined),
+const { item } = fc.letrec<{ item: unknown }>((tie) => ({
   item: fc.oneof(
     { maxDepth: 3, depthSize: 'small' },
     scalar,
     fc.constantFrom(0, 1).map((at) => new Date(at)),
     fc.array(fc.constantFrom(0, 1), { maxLength: 2 }).map((bytes) => Uint8Array.from(bytes)),
     fc.array(tie('item'), { maxLength: 3 }),
-    fc.array(tie('member'), { maxLength: 3 }).map((items) => new Set(items)),
-    fc.array(fc.tuple(tie('member'), tie('item')), { maxLength: 3 }).map((pairs) => new Map(pairs)),
+    fc.array(tie('item'), { maxLength: 3 }).map((items) => new Set(items)),
+    fc.array(fc.tuple(tie('item'), tie('item')), { maxLength: 3 }).map((pairs) => new Map(pairs)),
     fc
       .array(fc.tuple(fc.constantFrom('a', 'b', '__proto__', 'length'), tie('item')), { maxLength: 3 })
       .map((pairs): unknown => Object.fromEntries(pairs)),

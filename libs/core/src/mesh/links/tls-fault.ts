@@ -1,6 +1,6 @@
 /**
- * Maps errors of a failed TLS handshake to reasons. The codes differ between Node 20, 22 and 24, and between
- * client and server. An unknown key must be reported as such, not as "connection reset" (W3).
+ * Maps errors of a failed TLS handshake to reasons. The codes differ between client and server.
+ * An unknown key must be reported as such, not as "connection reset" (W3).
  */
 import type { RejectReason } from '../../backend/transport.js';
 import { codeOf } from '../../support/unknown-value.js';

@@ -49,7 +49,7 @@ export type Opened =
 /** Encrypts with the first secret, decrypts with any (W3). */
 export class DatagramSeal {
   private readonly clusterHash: Buffer;
-  // Key objects are reused: in Node 24, passing the key as bytes takes four times as long per call.
+  // Key objects are reused, because Node would make one from the bytes for each call.
   private readonly keys = new Map<string, KeyObject>();
   private readonly firstId: string = NO_KEY;
 

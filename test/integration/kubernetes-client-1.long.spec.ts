@@ -1,4 +1,4 @@
-/** Version 2 of the Kubernetes client on a real API server. */
+/** Version 1 of the Kubernetes client on a real API server. The checkout has version 2. */
 import { fork } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,9 +16,9 @@ const scope = Scope.ofEachTest();
 const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...path), 'utf8'));
 
 function install(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-client-2-'));
+  const folder = mkdtempSync(join(tmpdir(), 'nest-cluster-client-1-'));
   scope.defer(() => rmSync(folder, { recursive: true, force: true }));
-  const manifest = { dependencies: { [CLIENT]: '^2.0.0' } as Record<string, string> };
+  const manifest = { dependencies: { [CLIENT]: '^1.4.0' } as Record<string, string> };
   for (const lib of ['protocol', 'core', 'kubernetes']) {
     cpSync(join(LIBS, lib, 'dist'), join(folder, lib, 'dist'), { recursive: true });
     writeFileSync(
@@ -36,13 +36,13 @@ function install(): string {
     '--no-audit',
     '--no-fund',
   ]);
-  cpSync(join(__dirname, 'kubernetes/client-2-node.mjs'), join(folder, 'main.mjs'));
+  cpSync(join(__dirname, 'kubernetes/client-1-node.mjs'), join(folder, 'main.mjs'));
   return folder;
 }
 
 it('finds a peer that appears later, elects one leader, and replaces it after a kill', async () => {
   const cwd = install();
-  expect(readJson(cwd, 'node_modules', CLIENT, 'package.json').version).toMatch(/^2\./);
+  expect(readJson(cwd, 'node_modules', CLIENT, 'package.json').version).toMatch(/^1\./);
   const server = scope.own(await realApiServer());
   // An endpoint slice takes no address of loopback.
   const rules = [
