@@ -4,7 +4,7 @@ const shared = {
   // All projects then share one cache of transformed files.
   id: 'nest-cluster',
   testEnvironment: '<rootDir>/test/support/environment.cjs',
-  modulePathIgnorePatterns: ['<rootDir>/.*/dist/'],
+  modulePathIgnorePatterns: ['<rootDir>/.*/dist/', '<rootDir>/dist/'],
   moduleNameMapper: {
     '^@nest-cluster/([^/]+)/(internal|engine)$': '<rootDir>/libs/$1/src/$2.ts',
     '^@nest-cluster/([^/]+)$': '<rootDir>/libs/$1/src/index.ts',

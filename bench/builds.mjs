@@ -1,11 +1,20 @@
 // The builds of nest-cluster that a run compares. `program(file)` is the path at which a file of this folder imports that build.
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const CACHE = join(ROOT, 'node_modules/.cache/bench');
+const CACHE = join(ROOT, 'dist/bench');
 const PACKAGES = [
   'protocol',
   'core',
@@ -25,11 +34,15 @@ export const CURRENT = { name: 'nest-cluster', program: (file) => file };
 
 /** @param source a commit, or the folder of a checkout after `npm run build:packages`. Both get the dependencies of this checkout. */
 export function buildOf(source) {
-  const isCheckout = existsSync(join(source, 'libs/core/dist'));
-  const name = isCheckout ? basename(resolve(source)) : source;
-  const folder = isCheckout ? copied(source, join(CACHE, name)) : compiled(source);
+  // Older checkouts have their published build in `libs`.
+  const built = [join(source, 'dist'), source].find((place) => existsSync(join(place, 'libs/core/dist')));
+  const name = built ? basename(resolve(source)) : source;
+  const folder = built ? copied(built, join(CACHE, name)) : compiled(source);
   for (const path of ['bench', 'scripts/engines.mjs', 'scripts/free-port.mjs'])
-    cpSync(join(ROOT, path), join(folder, path), { recursive: true });
+    cpSync(join(ROOT, path), join(folder, path), {
+      recursive: true,
+      filter: (from) => basename(from) !== 'node_modules',
+    });
   return { name, program: (file) => join(folder, relative(ROOT, file)) };
 }
 
@@ -59,7 +72,9 @@ function compiled(commit) {
   const config = join(folder, 'tsconfig.base.json');
   const { compilerOptions } = JSON.parse(readFileSync(config, 'utf8'));
   writeFileSync(config, JSON.stringify({ compilerOptions: { ...compilerOptions, noCheck: true } }));
-  execFileSync(process.execPath, ['scripts/build-packages.mjs', ...PACKAGES], there);
+  const [script] = globSync('scripts/build-packages.*', { cwd: folder });
+  const out = readFileSync(join(folder, script), 'utf8').includes('--out') ? ['--out', '.'] : [];
+  execFileSync(process.execPath, [script, ...out, ...PACKAGES], there);
   writeFileSync(join(folder, 'built'), '');
   return folder;
 }

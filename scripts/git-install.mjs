@@ -8,7 +8,9 @@ import { installTools } from './install.mjs';
 // the application's installation. Only a checkout needs the tools, and there npm itself works in this folder.
 const isClone = process.env._PACOTE_NO_PREPARE_ !== undefined;
 if (isClone && !existsSync('libs/core/dist/cjs/package.json')) {
-  execFileSync(process.execPath, ['scripts/build-packages.mjs', '--no-check'], { stdio: 'inherit' });
+  execFileSync(process.execPath, ['scripts/build-packages.mjs', '--no-check', '--out', '.'], {
+    stdio: 'inherit',
+  });
   for (const name of readdirSync('libs')) dropPeers(`libs/${name}/package.json`);
 }
 if (!isClone && realpathSync(process.env.npm_config_local_prefix ?? '..') === realpathSync('.'))

@@ -35,7 +35,7 @@ export function installTools() {
 }
 
 /** On Windows, only a junction needs no special rights, and it can point only to a folder. @param {string} target @param {string} link */
-function createLink(target, link) {
+export function createLink(target, link) {
   mkdirSync(dirname(link), { recursive: true });
   rmSync(link, { force: true });
   if (process.platform !== 'win32') symlinkSync(relative(dirname(link), target), link);

@@ -1,5 +1,5 @@
 // Publishes the libraries from this machine, until npm trusts the release workflow: node scripts/publish.mjs <address of the repository>
-// It builds them in a copy, so the checkout stays as it is. A version that the registry has is skipped, so a failed run can be repeated.
+// It publishes them from a copy, so the checkout stays as it is. A version that the registry has is skipped, so a failed run can be repeated.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,7 +27,7 @@ const manifests = names.map((name) =>
 );
 const missing = manifests.filter(({ name, version }) => !isPublished(name, version));
 if (missing.length > 0) {
-  runStep(['scripts/build-packages.mjs']);
+  runStep([join(root, 'scripts/build-packages.mjs'), '--out', copy]);
   // Only a hosted workflow can sign a provenance.
   runStep(
     [npm, 'publish', '--no-provenance', ...missing.map(({ name }) => `--workspace=${name}`)],

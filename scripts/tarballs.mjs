@@ -15,13 +15,13 @@ import { basename, delimiter, dirname, join } from 'node:path';
 const SCOPE = '@nest-cluster';
 
 /**
- * Builds the named libraries of the checkout `root` in the folder `copy`, because programs may be running from the checkout's own
- * build. Writes their tarballs to `out`, and returns the paths in the order of the names.
+ * Builds the named libraries of the checkout `root` into the folder `copy`, because packing changes their manifests.
+ * Writes their tarballs to `out`, and returns the paths in the order of the names.
  */
 export function packTarballs({ root, copy, out, names }) {
   copySources(root, copy, names);
   const run = (args) => execFileSync(process.execPath, args, { cwd: copy, encoding: 'utf8' });
-  run(['scripts/build-packages.mjs', ...names]);
+  run([join(root, 'scripts/build-packages.mjs'), '--out', copy, ...names]);
   for (const name of names) makeSiblingsPeers(join(copy, 'libs', name, 'package.json'));
   mkdirSync(out, { recursive: true });
   const folders = names.map((name) => `./libs/${name}`);
@@ -53,7 +53,7 @@ export function findNpm() {
   return script;
 }
 
-/** Copies what the build of these libraries needs. */
+/** Copies the libraries without their build, and the scripts that publish them. */
 export function copySources(root, copy, names) {
   const isSource = (path) => !['node_modules', 'dist'].includes(basename(path));
   for (const part of ['libs', 'scripts', 'tsconfig.base.json'])

@@ -148,7 +148,7 @@ function publishRelease(registry: string): void {
     env,
   );
   const workflow = readFileSync(join(ROOT, '.github/workflows/release.yml'), 'utf8');
-  const [, steps = ''] = workflow.split('- run: npm run build:packages\n');
+  const [, steps = ''] = workflow.split('- run: npm run build:packages -- --out .\n');
   for (const [, command = ''] of steps.matchAll(/- run: (.*)/g)) run(checkout, 'bash', ['-c', command], env);
 }
 

@@ -84,6 +84,21 @@ describe.each(PACKAGES)('@nest-cluster/%s as it is packed', (name) => {
   });
 });
 
+it.each(['@exodus/bytes', 'parse-duration'])(
+  'has %s inside of core, with its license in both formats',
+  (name) => {
+    const code = filesOf('core')
+      .filter((file) => file.endsWith('.js'))
+      .map((file) => ({ file, text: readFileSync(join(folderOf('core'), file), 'utf8') }));
+    const importing = code.filter(({ text }) => new RegExp(`(?:from |require\\()["']${name}`).test(text));
+    expect(importing.map(({ file }) => file)).toEqual([]);
+    const noticed = code.filter(({ text }) => new RegExp(`includes ${name}\\.[^*]*Permission is`).test(text));
+    expect(new Set(noticed.map(({ file }) => file.startsWith(join('dist', 'cjs'))))).toEqual(
+      new Set([true, false]),
+    );
+  },
+);
+
 it('installs from any registry: the lock file names none', () => {
   expect(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')).not.toMatch(/"resolved": "http/);
 });

@@ -11,8 +11,8 @@ const FILES = {
     const core = require('@nest-cluster/core');
     it('loads two entry points, their joined files, and the two that are written as CommonJS', () => {
       const files = Object.keys(require.cache).filter((file) => file.includes('@nest-cluster'));
-      const names = files.map((file) => require('node:path').basename(file)).sort();
-      expect(names).toEqual(['bundled-storages.cjs', 'index.js', 'index.js', 'joined.js', 'joined.js', 'worker-location.cjs']);
+      const names = files.map((file) => require('node:path').basename(file).replace(/^shared-.*/, 'shared')).sort();
+      expect(names).toEqual(['bundled-storages.cjs', 'index.js', 'index.js', 'shared', 'worker-location.cjs']);
     });
     it('shares the classes of its entry points, and keeps their names', () => {
       const entries = [core, require('@nest-cluster/core/internal'), require('@nest-cluster/core/engine')];
@@ -23,10 +23,10 @@ const FILES = {
       expect(functions.filter(([name, value]) => byName.get(name) !== value)).toEqual([]);
       expect(functions.filter(([name, value]) => value.name.startsWith('_') || /\\d$/.test(value.name) && value.name !== name)).toEqual([]);
     });
-    it('lets jest.spyOn() replace a method and a getter of an export', () => {
+    it('lets jest.spyOn() replace a method and an exported function', () => {
       jest.spyOn(core.ClusterStore.prototype, 'get').mockReturnValue(7);
       expect(core.ClusterStore.prototype.get('stock')).toBe(7);
-      jest.spyOn(core, 'gossip', 'get').mockReturnValue(() => 'spied');
+      jest.spyOn(core, 'gossip').mockReturnValue('spied');
       expect(core.gossip()).toBe('spied');
       jest.spyOn(core, 'keyOf').mockReturnValue('spied');
       expect(core.keyOf('basket')).toBe('spied');

@@ -1,5 +1,5 @@
 /** Turns the bytes of files and requests into text. They are UTF-8 unless a byte order mark says otherwise, as Windows PowerShell writes one. */
-import { readByteOrderMark } from './bundled-libraries.js';
+import { getBOMEncoding as readByteOrderMark } from '@exodus/bytes/encoding-lite.js';
 
 /** Returns the text of the next bytes. Throws an error that names the cause, and contains nothing of the text. */
 export type Decode = (bytes: Uint8Array, isLast: boolean) => string;

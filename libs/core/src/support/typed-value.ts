@@ -2,7 +2,7 @@
  * Values as people type them: in any letter case, in quotes, with units. Variables, options and the options of calls are all read
  * here. Each function returns undefined for a value that is invalid or ambiguous.
  */
-import { parseDuration } from './bundled-libraries.js';
+import parseDuration from 'parse-duration';
 import { hasMonths, totalMs } from './temporal.js';
 
 /** Spaces, and the invisible characters that come with copied text. The look behind keeps the time linear. */
