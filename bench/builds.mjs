@@ -38,7 +38,7 @@ export function buildOf(source) {
   const built = [join(source, 'dist'), source].find((place) => existsSync(join(place, 'libs/core/dist')));
   const name = built ? basename(resolve(source)) : source;
   const folder = built ? copied(built, join(CACHE, name)) : compiled(source);
-  for (const path of ['bench', 'scripts/engines.mjs', 'scripts/free-port.mjs'])
+  for (const path of ['bench', 'scripts/engines.ts', 'scripts/free-port.ts'])
     cpSync(join(ROOT, path), join(folder, path), {
       recursive: true,
       filter: (from) => basename(from) !== 'node_modules',

@@ -6,7 +6,7 @@ FROM node:26-alpine AS build
 WORKDIR /app
 COPY . .
 RUN npm ci --include=dev --ignore-scripts \
- && node scripts/bundle-page.mjs \
+ && node scripts/bundle-page.ts \
  && node node_modules/typescript-7/bin/tsc -b apps/demo libs/disk libs/kubernetes libs/management/src/page/client
 
 # Only what the application needs to run, without scripts of packages.

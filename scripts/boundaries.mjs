@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join, posix, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { scan } from './scan-imports.mjs';
+import { scan } from './scan-imports.ts';
 
 const SCANNED = ['libs', 'apps', 'test', 'bench'];
 /** Others must be able to write a package like these. */
@@ -29,7 +29,7 @@ const FOR_SPECS = [
 ];
 
 /** Specs that run at the same time must draw their ports from one source, and a provider is tested in simulated elections. */
-const FILES_FOR_SPECS = ['scripts/free-port.mjs', 'test/simulator/leases/index.js'];
+const FILES_FOR_SPECS = ['scripts/free-port.js', 'test/simulator/leases/index.js'];
 
 const PROTOCOL = '@nest-cluster/protocol';
 const CORE = '@nest-cluster/core';

@@ -5,8 +5,8 @@ import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, write
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { readPeerRanges } from './peer-ranges.mjs';
-import { findNpm } from './tarballs.mjs';
+import { readPeerRanges } from './peer-ranges.ts';
+import { findNpm } from './tarballs.ts';
 
 /** Applications have these beside the adapters, although no manifest of ours names them. */
 const COMPANIONS = /^(@nestjs\/|@fastify\/|(cache-manager|keyv|graphql|passport|socket\.io-client|ws)$)/;

@@ -6,8 +6,8 @@ import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFi
 import { availableParallelism, tmpdir } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { bundlePrograms } from './bundle-programs.mjs';
-import { packTarballs } from './tarballs.mjs';
+import { bundlePrograms } from './bundle-programs.ts';
+import { packTarballs } from './tarballs.ts';
 import { missingFor } from './test-needs.mjs';
 import {
   listRuns,

@@ -59,6 +59,6 @@ jobs:
       - run: npm ci
       - run: npm run check
       - run: npm run build:packages -- --out .
-      - run: node scripts/prepare-release.mjs "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - run: node scripts/prepare-release.ts "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       # A version that is published already is skipped, so that a run that failed halfway can be repeated.
       - run: npx changeset publish --no-git-tag

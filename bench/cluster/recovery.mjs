@@ -1,6 +1,6 @@
 // How soon three nodes with default settings form a cluster, report a failed node and replace their leader, and what they cost while idle.
 import { setTimeout as pause } from 'node:timers/promises';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { canMeasure } from '../costs/systems.mjs';
 import { median, micros, ms } from '../figures.mjs';
 import { etcdCommands } from '../peers/etcd.mjs';

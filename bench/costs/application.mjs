@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { io } from 'socket.io-client';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { callLoad } from '../load.mjs';
 import { startRedis } from '../peers/redis.mjs';
 import { askAll, engineEnv, Processes, until } from '../processes.mjs';

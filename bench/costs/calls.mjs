@@ -1,6 +1,6 @@
 // What calls of the store, locks and messages cost, beside the same calls to Redis, and beside bare clients and sockets.
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { startMessengers } from '../messages/main.mjs';
 import { startRedis, startReplicatedRedis } from '../peers/redis.mjs';
 import { askAll, clusterEnv, engineEnv, Processes, STORE, until } from '../processes.mjs';

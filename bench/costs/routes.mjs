@@ -1,6 +1,6 @@
 // What the module costs a route that does not use it.
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { engineEnv, Processes } from '../processes.mjs';
 import { requests } from './application.mjs';
 import { cellsOf, costsOf } from './compare.mjs';

@@ -1,7 +1,7 @@
 // Sessions and permits on an engine that is some milliseconds away, beside the usual libraries at the same distance.
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { cellsOf, costsOf, ELAPSED } from '../costs/compare.mjs';
 import { canMeasure } from '../costs/systems.mjs';
 import { median, ms } from '../figures.mjs';

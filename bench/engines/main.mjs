@@ -1,6 +1,6 @@
 // Compares the store in each engine with a bare client of the same server, in the same run.
 import { fileURLToPath } from 'node:url';
-import { ENGINE_NAMES, startEngine } from '../../scripts/engines.mjs';
+import { ENGINE_NAMES, startEngine } from '../../scripts/engines.ts';
 import { median } from '../figures.mjs';
 import { engineEnv, Processes, until } from '../processes.mjs';
 import { inTurns, ratioOf } from '../turns.mjs';

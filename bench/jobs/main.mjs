@@ -1,6 +1,6 @@
 // Timers and a recurring job on three replicas, beside BullMQ on Redis and pg-boss on PostgreSQL.
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { canMeasure } from '../costs/systems.mjs';
 import { openLink } from '../distant/link.mjs';
 import { median, micros, ms } from '../figures.mjs';

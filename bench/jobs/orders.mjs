@@ -1,5 +1,5 @@
 // An order and its timer in one transaction, on a PostgreSQL that is some milliseconds away, beside pg-boss.
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { canMeasure } from '../costs/systems.mjs';
 import { openLink } from '../distant/link.mjs';
 import { median } from '../figures.mjs';

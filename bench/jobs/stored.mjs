@@ -1,5 +1,5 @@
 // The heap and the start of a node whose engine holds a million schedules, beside a node whose engine holds none.
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { canMeasure } from '../costs/systems.mjs';
 import { median, ms } from '../figures.mjs';
 import { Processes, until } from '../processes.mjs';

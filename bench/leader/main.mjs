@@ -2,7 +2,7 @@
 // same nodes without that work: while they are idle, or while they write keys that have no listener.
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { openLink } from '../distant/link.mjs';
 import { median } from '../figures.mjs';
 import { askAll, engineEnv, IDLE_FLAGS, Processes, until } from '../processes.mjs';

@@ -1,7 +1,7 @@
 // Floods the leader of three small nodes on each backend, and counts the requests of many elections. A node that dies fails the benchmark.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { openLink } from '../distant/link.mjs';
 import { askAll, clusterEnv, cpuMicros, engineEnv, Processes, until } from '../processes.mjs';
 

@@ -1,7 +1,7 @@
 // One owner for each id: the time until the first owner, the spread, the moves of a deploy, a takeover, and a routed call.
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { median, ms } from '../figures.mjs';
 import { askAll, clusterEnv, engineEnv, Processes, until } from '../processes.mjs';
 

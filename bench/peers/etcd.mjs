@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { SERVER_ENV } from '../../scripts/engines.mjs';
+import { SERVER_ENV } from '../../scripts/engines.ts';
 import { freePorts, isOnPath, listens, memoryFolder, start } from './install.mjs';
 
 /** How the log of a member names itself and its leader. */

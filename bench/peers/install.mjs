@@ -13,8 +13,8 @@ import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SERVER_ENV } from '../../scripts/engines.mjs';
-import { freePort } from '../../scripts/free-port.mjs';
+import { SERVER_ENV } from '../../scripts/engines.ts';
+import { freePort } from '../../scripts/free-port.ts';
 import { until } from '../processes.mjs';
 
 export const FOLDER = join(tmpdir(), 'nest-cluster-bench-peers');

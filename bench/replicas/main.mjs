@@ -1,7 +1,7 @@
 // What a cluster costs its engine at 3, 10 and 100 nodes. One follower has a process of its own, and the others share two.
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { cellsOf, costsOf } from '../costs/compare.mjs';
 import { median } from '../figures.mjs';
 import { callLoad } from '../load.mjs';

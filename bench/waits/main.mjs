@@ -1,6 +1,6 @@
 // What each public call that waits for the network costs on each backend, beside the plain way to do it. The worst ratio comes first.
 import { fileURLToPath } from 'node:url';
-import { startEngine } from '../../scripts/engines.mjs';
+import { startEngine } from '../../scripts/engines.ts';
 import { cellsOf, costsOf } from '../costs/compare.mjs';
 import { canMeasure, withServers } from '../costs/systems.mjs';
 import { micros } from '../figures.mjs';

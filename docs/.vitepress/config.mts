@@ -97,7 +97,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
 const itemsOf = (pages: readonly Page[]): DefaultTheme.SidebarItem[] =>
   pages.map(([text, page]) => ({ text, link: `/${page}` }));
 
-/** `scripts/reference.mjs` writes these pages, and this list. */
+/** `scripts/reference.ts` writes these pages, and this list. */
 const API = JSON.parse(readFileSync(join(DOCS, 'api/pages.json'), 'utf8')) as readonly Page[];
 
 /** Files outside the site, and folders, are in the repository or the checkout. */

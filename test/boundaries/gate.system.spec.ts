@@ -75,7 +75,7 @@ it('continues after an interruption, and passes only when each file has', () => 
       scripts: { check: 'exit 0', 'test:newest': 'exit 0' },
       jest: { displayName: 'specs', transform: {} },
     }),
-    'scripts/bundle-programs.mjs': 'export const bundlePrograms = () => "";',
+    'scripts/bundle-programs.ts': 'export const bundlePrograms = () => "";',
     'scripts/test-needs.mjs':
       'export const missingFor = (path) => (path.includes("disk") ? ["a disk"] : []);',
     'libs/core/package.json': '{ "version": "1.0.0" }',

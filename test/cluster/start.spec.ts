@@ -9,7 +9,7 @@ import { freePorts } from '../support/free-port.js';
 import { linesOf } from '../support/lines.js';
 import { until, withRoom } from '../support/until.js';
 
-const START = join(__dirname, '../../scripts/start.mjs');
+const START = join(__dirname, '../../scripts/start.ts');
 
 interface Started {
   readonly process: ChildProcess;

@@ -1,4 +1,4 @@
-/** The API reference that `scripts/reference.mjs` writes is complete and linked, and the examples of its docstrings compile. */
+/** The API reference that `scripts/reference.ts` writes is complete and linked, and the examples of its docstrings compile. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -33,7 +33,7 @@ const readSection = (anchor: string): string =>
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'nest-cluster-reference-'));
-  execFileSync(process.execPath, [join(ROOT, 'scripts/reference.mjs'), folder]);
+  execFileSync(process.execPath, [join(ROOT, 'scripts/reference.ts'), folder]);
   const files = readdirSync(folder).filter((file) => file.endsWith('.md'));
   pages = new Map(files.map((file) => [file, readFileSync(join(folder, file), 'utf8')]));
 }, 120_000);

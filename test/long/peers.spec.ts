@@ -4,7 +4,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { readPeerRanges } from '../../scripts/peer-ranges.mjs';
+import { readPeerRanges } from '../../scripts/peer-ranges.js';
 import { documented } from '../integration/engines/documented.js';
 import { startEtcd, urlOf as etcdUrl } from '../integration/engines/etcd-server.js';
 import { addressOf, startNats } from '../integration/engines/nats-server.js';

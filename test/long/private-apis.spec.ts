@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { copySources } from '../../scripts/tarballs.mjs';
+import { copySources } from '../../scripts/tarballs.js';
 import { readPages } from '../docs/pages.js';
 
 const ROOT = join(__dirname, '../..');

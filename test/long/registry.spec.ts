@@ -232,7 +232,7 @@ it(
     enter('echo >> SECURITY.md');
     expect(() => enter(publish)).toThrow('Commit or remove your changes first');
     enter(commit);
-    expect(() => enter('node scripts/publish.mjs')).toThrow('Pass the web address');
+    expect(() => enter('node scripts/publish.ts')).toThrow('Pass the web address');
     expect(enter(publish)).toContain('+ @nest-cluster/core@');
     expect(enter(publish)).toMatch(/^All \d+ packages have the version/);
     enter(tag);

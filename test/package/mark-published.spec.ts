@@ -1,11 +1,11 @@
-/** `scripts/mark-published.mjs` leaves no page that calls the packages unpublished. It runs on a copy. */
+/** `scripts/mark-published.ts` leaves no page that calls the packages unpublished. It runs on a copy. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 const ROOT = join(__dirname, '../..');
-const SCRIPT = 'scripts/mark-published.mjs';
+const SCRIPT = 'scripts/mark-published.ts';
 const PAGES = execFileSync('git', ['ls-files', '*.md', ':!CONTRIBUTING.md'], { cwd: ROOT, encoding: 'utf8' })
   .trim()
   .split('\n');

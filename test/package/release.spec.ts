@@ -13,7 +13,7 @@ interface Manifest {
 
 const ROOT = join(__dirname, '../..');
 const PACKAGES = readdirSync(join(ROOT, 'libs'));
-const SCRIPT = 'scripts/prepare-release.mjs';
+const SCRIPT = 'scripts/prepare-release.ts';
 const FILES = PACKAGES.flatMap((name) => [`libs/${name}/package.json`, `libs/${name}/README.md`]);
 const REPOSITORY = 'https://git.example/owner/name';
 const CORE = '@nest-cluster/core';
@@ -27,7 +27,7 @@ const prepareRelease = (address: string): number | null =>
 
 beforeAll(() => {
   copy = mkdtempSync(join(tmpdir(), 'nest-cluster-release-'));
-  for (const file of [SCRIPT, ...FILES]) cpSync(join(ROOT, file), join(copy, file));
+  for (const file of [SCRIPT, 'scripts/manifest.ts', ...FILES]) cpSync(join(ROOT, file), join(copy, file));
   prepareRelease(`${REPOSITORY}.git`);
 });
 afterAll(() => rmSync(copy, { recursive: true, force: true }));

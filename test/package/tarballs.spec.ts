@@ -68,7 +68,7 @@ it('npm runs the main job after nest add and an installation from the lock file'
 
 describe('with the tarballs that npm run pack selects (long)', () => {
   beforeAll(() => {
-    run(ROOT, process.execPath, ['scripts/pack.mjs', '--out', join(workshop, 'vendor'), 'terminus']);
+    run(ROOT, process.execPath, ['scripts/pack.ts', '--out', join(workshop, 'vendor'), 'terminus']);
     run(workshop, 'npm', ['install', '--prefix', 'tools', 'pnpm@10', '@yarnpkg/cli-dist@4'], NPM_SETTINGS);
   });
 
@@ -89,7 +89,7 @@ describe('with the tarballs that npm run pack selects (long)', () => {
 });
 
 it('npm run pack names the packages if one is unknown', () => {
-  expect(() => run(ROOT, process.execPath, ['scripts/pack.mjs', 'reddis'])).toThrow(
+  expect(() => run(ROOT, process.execPath, ['scripts/pack.ts', 'reddis'])).toThrow(
     /no package reddis[^]*Packages: .* redis/,
   );
 });

@@ -54,7 +54,7 @@ export class Applications {
   async copyExample(name = 'example'): Promise<string> {
     const [folder, vendor] = [join(this.workshop, name), join(this.workshop, 'vendor')];
     if (!existsSync(vendor))
-      await new Tool(process.execPath).run(join(ROOT, 'scripts/pack.mjs'), '--out', vendor, ...PACKAGES);
+      await new Tool(process.execPath).run(join(ROOT, 'scripts/pack.ts'), '--out', vendor, ...PACKAGES);
     const isSource = (path: string): boolean =>
       !['node_modules', 'dist', 'vendor', '.env'].includes(basename(path));
     cpSync(join(ROOT, 'apps/examples/compose'), folder, { recursive: true, filter: isSource });

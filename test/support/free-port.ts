@@ -1,1 +1,1 @@
-export { freePort, freePorts } from '../../scripts/free-port.mjs';
+export { freePort, freePorts } from '../../scripts/free-port.js';

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { packTarballs } from '../../scripts/tarballs.mjs';
+import { packTarballs } from '../../scripts/tarballs.js';
 
 const ROOT = join(__dirname, '../..');
 const INSTALLED = ['protocol', 'core', 'testing', 'terminus', 'prometheus', 'management'];

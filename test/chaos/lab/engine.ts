@@ -16,7 +16,7 @@ export interface ChaosEngine {
 }
 
 /** The path starts in `dist`. */
-const LAUNCHER = new URL('../../../../../scripts/engines.mjs', import.meta.url).href;
+const LAUNCHER = new URL('../../../../../scripts/engines.ts', import.meta.url).href;
 
 export async function startEngine(name: string, network: Network): Promise<ChaosEngine> {
   const { url, child } = await ((await import(LAUNCHER)) as Launcher).startEngine(name);

@@ -2,7 +2,7 @@
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Logger, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { freePort } from '../../../../../scripts/free-port.mjs';
+import { freePort } from '../../../../../scripts/free-port.js';
 import { Board } from '../../module/board.fixture.js';
 import type { ClusterOptions } from '../../options/cluster-options.js';
 import { ClusterModule } from '../../module/cluster.module.js';

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { once } from 'node:events';
-import { freePort } from '../../../../../scripts/free-port.mjs';
+import { freePort } from '../../../../../scripts/free-port.js';
 import type { ClusterStrategy, StrategyContext } from '../../backend/cluster-strategy.js';
 import { names, register } from './epmd-client.js';
 import { epmd } from './epmd.js';

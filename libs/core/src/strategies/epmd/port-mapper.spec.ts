@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { once } from 'node:events';
-import { freePort } from '../../../../../scripts/free-port.mjs';
+import { freePort } from '../../../../../scripts/free-port.js';
 import { lookUp, names, register } from './epmd-client.js';
 import { PortMapper } from './port-mapper.js';
 import { until } from '../../support/until.fixture.js';

@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { freePort } from '../../../../../scripts/free-port.mjs';
+import { freePort } from '../../../../../scripts/free-port.js';
 import type {
   ClusterStrategy,
   ContactPoint,

@@ -1,20 +1,26 @@
 // Finds the public names of the packages in their compiled declarations, and reads their docstrings.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 
-const LIBS = fileURLToPath(new URL('../../libs', import.meta.url));
+export interface Export {
+  readonly name: string;
+  readonly symbol: ts.Symbol;
+  readonly declarations: readonly ts.Declaration[];
+  readonly file: string;
+}
+
+export const LIBS = fileURLToPath(new URL('../../libs', import.meta.url));
 /** Such as `(Q5, C13)`. They mean nothing to the readers of the reference. */
 const RULES = /\s*\([A-Z]\d+[a-z]?(?:(?:, | and | to )[A-Z]\d+[a-z]?)*\)/g;
 
-const findEntry = (name) => join(LIBS, name, 'dist/index.d.ts');
-export const readManifest = (name) => JSON.parse(readFileSync(join(LIBS, name, 'package.json'), 'utf8'));
+const findEntry = (name: string): string => join(LIBS, name, 'dist/index.d.ts');
 // Applications use the names that core exports from protocol, not protocol itself.
 export const PACKAGES = readdirSync(LIBS).filter((name) => name !== 'protocol');
 
 /** Reads only our own files, because other types are shown by name. */
-function createProgram() {
+function createProgram(): ts.Program {
   const options = { noLib: true, types: [], module: ts.ModuleKind.ESNext };
   const host = ts.createCompilerHost(options);
   host.resolveModuleNameLiterals = (literals, from) =>
@@ -30,19 +36,21 @@ function createProgram() {
 const program = createProgram();
 const checker = program.getTypeChecker();
 
-const resolveAlias = (symbol) =>
+const resolveAlias = (symbol: ts.Symbol | undefined): ts.Symbol | undefined =>
   symbol && symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
 
 /** Returns the symbol that an identifier in a declaration means. */
-export const findSymbol = (identifier) => resolveAlias(checker.getSymbolAtLocation(identifier));
+export const findSymbol = (identifier: ts.Node): ts.Symbol | undefined =>
+  resolveAlias(checker.getSymbolAtLocation(identifier));
 
-export const dropRules = (text) => text.replace(RULES, '');
+export const dropRules = (text: string): string => text.replace(RULES, '');
 
 /** Returns the parts of a declaration's docstring. */
-export function readDocs(declaration) {
+export function readDocs(declaration: ts.Node): { text: string; examples: string[]; isInternal: boolean } {
   const comment = ts.getJSDocCommentsAndTags(declaration).findLast(ts.isJSDoc);
-  const readText = (node) => dropRules(ts.getTextOfJSDocComment(node?.comment) ?? '');
-  const readTags = (name) =>
+  const readText = (node: ts.JSDoc | ts.JSDocTag | undefined): string =>
+    dropRules(ts.getTextOfJSDocComment(node?.comment) ?? '');
+  const readTags = (name: string): string[] =>
     (comment?.tags ?? []).filter(({ tagName }) => tagName.text === name).map(readText);
   return {
     text: readText(comment),
@@ -53,13 +61,14 @@ export function readDocs(declaration) {
 }
 
 /** Returns what a package exports, each under the name that users import. */
-export function listExports(name) {
+export function listExports(name: string): Export[] {
   const source = program.getSourceFile(findEntry(name));
   if (source === undefined) throw new Error(`libs/${name} is not compiled. Run npm run build first.`);
-  return checker.getExportsOfModule(checker.getSymbolAtLocation(source)).flatMap((exported) => {
+  return checker.getExportsOfModule(checker.getSymbolAtLocation(source)!).flatMap((exported) => {
     const symbol = resolveAlias(exported);
-    if (symbol.declarations === undefined || readDocs(symbol.declarations[0]).isInternal) return [];
-    const file = symbol.declarations[0].getSourceFile().fileName;
-    return [{ name: exported.name, symbol, file }];
+    const declarations = symbol?.declarations ?? [];
+    const [first] = declarations;
+    if (symbol === undefined || first === undefined || readDocs(first).isInternal) return [];
+    return [{ name: exported.name, symbol, declarations, file: first.getSourceFile().fileName }];
   });
 }

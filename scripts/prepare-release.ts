@@ -1,9 +1,10 @@
-// Rewrites the manifests and READMEs of the libraries for a registry: node scripts/prepare-release.mjs <address of the repository>
+// Rewrites the manifests and READMEs of the libraries for a registry: node scripts/prepare-release.ts <address of the repository>
 // The result is not for a commit. The sources know no address, and Changesets would raise the major version of a package with each minor
 // one of its peer.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { readManifest, writeManifest, type Manifest } from './manifest.ts';
 
 const CORE = '@nest-cluster/core';
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -15,18 +16,14 @@ if (!/^https?:\/\/[^\s/@]+\/[^\s#?()]+$/.test(repository)) {
 
 for (const name of readdirSync(join(root, 'libs'))) {
   const directory = `libs/${name}`;
-  const [manifestFile, readmeFile] = ['package.json', 'README.md'].map((file) => join(root, directory, file));
-  const manifest = JSON.parse(readFileSync(manifestFile, 'utf8'));
-  writeFileSync(manifestFile, `${JSON.stringify(rewriteManifest(manifest, directory), null, 2)}\n`);
+  const [folder, readmeFile] = [join(root, directory), join(root, directory, 'README.md')];
+  const manifest = readManifest(folder);
+  writeManifest(folder, rewriteManifest(manifest, directory));
   writeFileSync(readmeFile, rewriteReadme(readFileSync(readmeFile, 'utf8'), directory, manifest.version));
 }
 
-/**
- * As a dependency, core could be installed twice, and Nest could not inject the providers of one copy into the classes of the other.
- *
- * @type {(manifest: { dependencies?: Record<string, string>, peerDependencies?: Record<string, string> }, directory: string) => object}
- */
-function rewriteManifest(manifest, directory) {
+/** As a dependency, core could be installed twice, and Nest could not inject the providers of one copy into the classes of the other. */
+function rewriteManifest(manifest: Manifest, directory: string): object {
   const { [CORE]: range, ...dependencies } = manifest.dependencies ?? {};
   return {
     ...manifest,
@@ -38,12 +35,8 @@ function rewriteManifest(manifest, directory) {
   };
 }
 
-/**
- * Links lead to the tag, so that the page of each version has its own manual.
- *
- * @type {(text: string, directory: string, version: string) => string}
- */
-function rewriteReadme(text, directory, version) {
+/** Links lead to the tag, so that the page of each version has its own manual. */
+function rewriteReadme(text: string, directory: string, version: string): string {
   return text
     .replace(/The package is not published yet\.[^]*?and run:/, 'In your application, run:')
     .replace(' --skip-install', '')
@@ -53,7 +46,7 @@ function rewriteReadme(text, directory, version) {
     )
     .replace(
       /(!?)(\[[^\]]*\])\((?!https?:|#)([^)\s]+)\)/g,
-      (_link, image, label, path) =>
+      (_link, image: string, label: string, path: string) =>
         `${image}${label}(${repository}/${image ? 'raw' : 'blob'}/v${version}/${posix.join(directory, path)})`,
     );
 }

@@ -15,8 +15,12 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { build } from 'rolldown';
-import { createLink } from './install.mjs';
+import { build, type Plugin } from 'rolldown';
+import { listEntryPoints, readManifest } from './manifest.ts';
+
+type Format = 'esm' | 'cjs';
+type Collection = { schematics: Record<string, { factory: string }> };
+import { createLink } from './install.ts';
 
 /** These exist only as ES modules, which that Jest cannot load. The packages get a copy of the parts that they use. */
 const INLINED = ['@exodus/bytes', 'parse-duration'];
@@ -28,15 +32,16 @@ const { values, positionals } = parseArgs({
 });
 const names = positionals.length > 0 ? positionals : readdirSync(join(root, 'libs'));
 
-if (names.includes('management')) await import('./bundle-page.mjs');
+if (names.includes('management')) await import('./bundle-page.ts');
 const compiler = ['node_modules/typescript-7/bin/tsc', '-b', ...names.map((name) => `libs/${name}`)];
 if (values['no-check']) compiler.push('--noCheck');
 execFileSync(process.execPath, compiler, { cwd: root, stdio: 'inherit' });
 
 for (const name of names) {
-  const [library, target] = [root, resolve(values.out ?? join(root, 'dist'))].map((folder) =>
-    join(folder, 'libs', name),
-  );
+  const [library, target] = [
+    join(root, 'libs', name),
+    resolve(values.out ?? join(root, 'dist'), 'libs', name),
+  ];
   // In a clone that is thrown away afterwards, the result replaces its own input.
   const [draft, dist] = [join(target, 'dist.draft'), join(target, 'dist')];
   rmSync(draft, { recursive: true, force: true });
@@ -49,14 +54,14 @@ for (const name of names) {
 }
 
 /** The built packages and the benchmarks find this build, and all other code of the checkout finds the compiler's. */
-function linkPackage(name, library, target) {
+function linkPackage(name: string, library: string, target: string): void {
   for (const file of ['package.json', 'README.md', 'LICENSE'])
     cpSync(join(library, file), join(target, file));
   for (const folder of ['dist', 'bench'])
     createLink(target, join(root, folder, 'node_modules/@nest-cluster', name));
 }
 
-async function writeFormat(library, format, dir) {
+async function writeFormat(library: string, format: Format, dir: string): Promise<void> {
   const compiled = join(library, 'dist');
   copyUnjoinedFiles(library, dir);
   for (const entries of groupEntries(library, format))
@@ -65,12 +70,12 @@ async function writeFormat(library, format, dir) {
       platform: 'node',
       tsconfig: false,
       makeAbsoluteExternalsRelative: false,
-      plugins: [keepApart(compiled, dirname(entries[0]))],
+      plugins: [keepApart(compiled, dirname(entries[0]!))],
       experimental: { attachDebugInfo: 'none' },
       output: {
         dir,
         format,
-        chunkFileNames: join(dirname(entries[0]), 'shared-[hash].js').replaceAll('\\', '/'),
+        chunkFileNames: join(dirname(entries[0]!), 'shared-[hash].js').replaceAll('\\', '/'),
         postBanner: ({ moduleIds }) => listNotices(moduleIds),
         comments: { jsdoc: false },
         // One character beyond Latin-1 doubles the memory that the text of a file takes.
@@ -90,21 +95,18 @@ async function writeFormat(library, format, dir) {
  * The entry points of a group are in one folder, and share their code, so that each class exists once. A worker runs in its own thread,
  * and must not load Nest. Nest's CLI loads the schematics as CommonJS, without an entry point.
  */
-function groupEntries(library, format) {
-  const { exports, schematics } = readJson(join(library, 'package.json'));
-  const entries = Object.values(exports).flatMap(
-    (entry) => entry.import?.default.slice('./dist/'.length, -'.js'.length) ?? [],
-  );
-  if (schematics !== undefined && format === 'cjs')
-    for (const { factory } of Object.values(
-      readJson(join(library, 'src/schematics/collection.json')).schematics,
-    ))
+function groupEntries(library: string, format: Format): Iterable<string[]> {
+  const entries = listEntryPoints(library).map(({ file }) => file.slice('./dist/'.length, -'.js'.length));
+  if (readManifest(library).schematics !== undefined && format === 'cjs') {
+    const collection = readFileSync(join(library, 'src/schematics/collection.json'), 'utf8');
+    for (const { factory } of Object.values((JSON.parse(collection) as Collection).schematics))
       entries.push(factory.replace(/^\.(.*)\.js#.*$/, 'schematics$1'));
+  }
   return Map.groupBy(entries, (entry) => (entry.endsWith('-worker') ? entry : dirname(entry))).values();
 }
 
 /** Other packages stay imports. So do our CommonJS files, which find other files by their own location. */
-function keepApart(compiled, folder) {
+function keepApart(compiled: string, folder: string): Plugin {
   return {
     name: 'keep-apart',
     resolveId(id, importer) {
@@ -117,7 +119,7 @@ function keepApart(compiled, folder) {
   };
 }
 
-function listNotices(moduleIds) {
+function listNotices(moduleIds: readonly string[]): string {
   const paths = moduleIds.map((id) => id.replaceAll('\\', '/'));
   const included = INLINED.filter((name) => paths.some((path) => path.includes(`/node_modules/${name}/`)));
   const notices = included.map((name) => {
@@ -132,7 +134,7 @@ function listNotices(moduleIds) {
  * Copies the declarations, the CommonJS files and the JSON files. The sources decide which ones, because the compiler leaves the output
  * of a deleted source behind. The packages contain no sources, so they name no source maps.
  */
-function copyUnjoinedFiles(library, dir) {
+function copyUnjoinedFiles(library: string, dir: string): void {
   const exclude = ['**/*.spec.ts', '**/*.fixture.ts', 'page/client'];
   for (const source of globSync(['**/*.{ts,cts}', 'schematics/*.json'], {
     cwd: join(library, 'src'),
@@ -145,8 +147,4 @@ function copyUnjoinedFiles(library, dir) {
       writeFileSync(join(dir, file), text.replace(/^\/\/# sourceMappingURL=.*/m, ''));
     }
   }
-}
-
-function readJson(path) {
-  return JSON.parse(readFileSync(path, 'utf8'));
 }

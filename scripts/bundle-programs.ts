@@ -1,6 +1,6 @@
 // Bundles the programs that tests start most often. Node loads 2,000 files to start the demo. This takes twice as much CPU time as the rest
 // of its start.
-import { build } from 'esbuild';
+import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,10 +20,10 @@ const __dirname = import.meta.dirname;
 const __filename = import.meta.filename;`;
 
 /** Terminus loads Swagger through a \`require\` of its own. esbuild follows only the usual one. */
-const usualRequire = {
+const usualRequire: Plugin = {
   name: 'usual-require',
-  setup({ onLoad }) {
-    onLoad(
+  setup(bundler) {
+    bundler.onLoad(
       { filter: /terminus[\\/]dist[\\/]health-check[\\/]health-check\.decorator\.js$/ },
       async ({ path }) => ({
         contents: (await readFile(path, 'utf8')).replace(/^const require = .*$/m, ''),
@@ -45,26 +45,27 @@ const DRIVERS = ['pg', 'postgres', 'ioredis', 'redis', '@nats-io'];
 /**
  * Core finds the package of an engine and its own worker at run time. Without this plugin, it would load a second copy of itself and of
  * Nest, and a release would run without its worker.
- *
- * @type {(checkout: string) => import('esbuild').Plugin}
  */
-const ownFiles = (checkout) => ({
+const ownFiles = (checkout: string): Plugin => ({
   name: 'own-files',
-  setup({ onLoad }) {
+  setup(bundler) {
     const engines = ['postgres', 'redis', 'nats', 'etcd'].map(
       (name) =>
         `packageName === '@nest-cluster/${name}' ? require(${JSON.stringify(join(checkout, 'libs', name, 'dist/index.js'))}) : `,
     );
-    onLoad({ filter: /(optional-package\.js|worker-location\.cjs|own-folder\.cjs)$/ }, async ({ path }) => ({
-      contents: (await readFile(path, 'utf8'))
-        .replace('createRequire(from)(packageName)', (call) => engines.join('') + call)
-        .replaceAll('__dirname', checkout === root ? '__dirname' : JSON.stringify(dirname(path))),
-    }));
+    bundler.onLoad(
+      { filter: /(optional-package\.js|worker-location\.cjs|own-folder\.cjs)$/ },
+      async ({ path }) => ({
+        contents: (await readFile(path, 'utf8'))
+          .replace('createRequire(from)(packageName)', (call) => engines.join('') + call)
+          .replaceAll('__dirname', checkout === root ? '__dirname' : JSON.stringify(dirname(path))),
+      }),
+    );
   },
 });
 
 /** Returns the folder of the bundles. */
-export async function bundlePrograms() {
+export async function bundlePrograms(): Promise<string> {
   const programs = join(folder, 'programs');
   await writeBundles(folder, MISSING, { entryPoints: ['apps/demo/dist/main.js', ...WORKERS] });
   await writeBundles(programs, MISSING, {
@@ -85,8 +86,7 @@ export async function bundlePrograms() {
   return folder;
 }
 
-/** @type {(checkout: string, outdir: string, entryPoints: string[]) => Promise<void>} */
-function bundleNodes(checkout, outdir, entryPoints) {
+function bundleNodes(checkout: string, outdir: string, entryPoints: string[]): Promise<void> {
   return writeBundles(outdir, [...MISSING, ...DRIVERS], {
     entryPoints,
     splitting: true,
@@ -95,8 +95,11 @@ function bundleNodes(checkout, outdir, entryPoints) {
   });
 }
 
-/** @type {(outdir: string, external: string[], options: import('esbuild').BuildOptions) => Promise<void>} */
-async function writeBundles(outdir, external, options) {
+async function writeBundles(
+  outdir: string,
+  external: readonly string[],
+  options: BuildOptions,
+): Promise<void> {
   const { outputFiles } = await build({
     absWorkingDir: root,
     entryNames: '[name]',
@@ -109,25 +112,22 @@ async function writeBundles(outdir, external, options) {
     banner: { js: COMMONJS },
     plugins: [usualRequire],
     logLevel: 'error',
-    write: false,
     ...options,
+    write: false,
   });
   await mkdir(outdir, { recursive: true });
   for (const { path, contents } of outputFiles.toReversed()) await replaceFile(path, contents);
 }
 
-/**
- * Another run of tests may be starting a node, which would read a half-written bundle as an empty program, and end.
- *
- * @type {(path: string, contents: string | Uint8Array) => Promise<void>}
- */
-async function replaceFile(path, contents) {
+/** Another run of tests may be starting a node, which would read a half-written bundle as an empty program, and end. */
+async function replaceFile(path: string, contents: string | Uint8Array): Promise<void> {
   await writeFile(`${path}.${process.pid}`, contents);
   await rename(`${path}.${process.pid}`, path);
 }
 
-// node scripts/bundle-programs.mjs <program in the folder of a release>
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const release = dirname(process.argv[2]);
-  await bundleNodes(release, join(release, 'bundle'), [process.argv[2]]);
+// node scripts/bundle-programs.ts <program in the folder of a release>
+if (import.meta.main) {
+  const [, , program = ''] = process.argv;
+  const release = dirname(program);
+  await bundleNodes(release, join(release, 'bundle'), [program]);
 }

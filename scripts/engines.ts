@@ -1,10 +1,23 @@
 // Starts a server for `npm start -- --engine redis`, from a program on the PATH. It ends with this process.
-import { spawn, spawnSync } from 'node:child_process';
+import {
+  spawn,
+  spawnSync,
+  type ChildProcess,
+  type SpawnSyncOptions,
+  type SpawnSyncReturns,
+} from 'node:child_process';
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { freePort } from './free-port.mjs';
+import { freePort } from './free-port.ts';
+
+interface Engine {
+  readonly program: string;
+  readonly prepare?: (folder: string, user: SpawnSyncOptions) => SpawnSyncReturns<string>;
+  readonly args: (port: number, folder: string, peers: number) => string[];
+  readonly url: (port: number) => string;
+}
 
 const RETRY_MS = 50;
 const START_MS = 30_000;
@@ -21,7 +34,7 @@ export const SERVER_ENV = {
   PATH: [process.env.PATH, ...FOLDERS, ...INSTALLED].join(delimiter),
 };
 
-const ENGINES = {
+const ENGINES: Readonly<Record<string, Engine>> = {
   etcd: {
     program: 'etcd',
     args: (port, folder, peers) => [
@@ -56,8 +69,10 @@ const ENGINES = {
 export const ENGINE_NAMES = Object.keys(ENGINES);
 
 /** Returns the URL and the process of the server. Rejects if it cannot be started. */
-export async function startEngine(name) {
-  const { program, prepare, args, url } = ENGINES[name];
+export async function startEngine(name: string): Promise<{ url: string; child: ChildProcess }> {
+  const engine = ENGINES[name];
+  if (engine === undefined) throw new Error(`There is no engine ${name}.`);
+  const { program, prepare, args, url } = engine;
   const folder = mkdtempSync(join(tmpdir(), `demo-${name}-`));
   const user = isRoot && prepare ? { uid: NOBODY, gid: NOBODY } : {};
   if (user.uid !== undefined) chownSync(folder, NOBODY, NOBODY);
@@ -76,7 +91,7 @@ export async function startEngine(name) {
   });
   // The process may end before the server.
   child.unref();
-  let failure;
+  let failure: string | undefined;
   child.once('error', () => (failure = missing(name, program)));
   child.once('exit', (code) => (failure ??= `${program} ended with code ${code}`));
   process.on('exit', () => child.kill('SIGKILL'));
@@ -88,11 +103,11 @@ export async function startEngine(name) {
   return { url: url(port), child };
 }
 
-function missing(name, program) {
+function missing(name: string, program: string): string {
   return `${program} is not on the PATH. Install the server of ${name}, or leave out --engine: the cluster needs no other program.`;
 }
 
-function accepts(port) {
+function accepts(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');
     socket.once('connect', () => (socket.destroy(), resolve(true)));

@@ -1,6 +1,12 @@
 // The pages into which the reference divides core. A name goes to the first page whose `files` match the path of its declaration.
 
-export const FEATURES = [
+export interface Feature {
+  readonly page: string;
+  readonly title: string;
+  readonly guide: string;
+}
+
+export const FEATURES: readonly (Feature & { readonly files: RegExp })[] = [
   { page: 'core-jobs', title: 'Jobs and schedules', guide: 'guides/jobs', files: /\/jobs\// },
   { page: 'core-locks', title: 'Locks', guide: 'guides/locks', files: /\/locks\// },
   {
@@ -15,7 +21,12 @@ export const FEATURES = [
     guide: 'guides/leadership',
     files: /\/(?:leadership|elections)\//,
   },
-  { page: 'core-store', title: 'Store', guide: 'guides/store', files: /\/store\/|\/backend\/store-provider\./ },
+  {
+    page: 'core-store',
+    title: 'Store',
+    guide: 'guides/store',
+    files: /\/store\/|\/backend\/store-provider\./,
+  },
   { page: 'core-messages', title: 'Messages', guide: 'guides/messages', files: /\/(?:messages|bus)\// },
   {
     page: 'core-events',
@@ -38,4 +49,4 @@ export const FEATURES = [
 ];
 
 /** It has all other names, so a new export needs no entry here. */
-export const MODULE = { page: 'core', title: 'Module and options', guide: 'reference/options' };
+export const MODULE: Feature = { page: 'core', title: 'Module and options', guide: 'reference/options' };

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
-import { createSocket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { createServer, type Server } from 'node:net';
 
 /**
  * First port of a range that no system assigns automatically, so other tests with automatic ports do not
@@ -15,23 +15,15 @@ const SPAN = Math.floor((LAST - FIRST) / WORKERS);
 const OWN_FIRST = FIRST + SPAN * (Number(process.env['JEST_WORKER_ID'] ?? 0) % WORKERS);
 
 /** For the same reason, a spec gets no port twice while it has enough others. */
-const given = new Set();
+const given = new Set<number>();
 
-/**
- * Finds a port that is currently free for TCP and UDP, for a program that cannot choose one itself.
- *
- * @type {(host?: string) => Promise<number>}
- */
-export function freePort(host = '127.0.0.1') {
+/** Finds a port that is currently free for TCP and UDP, for a program that cannot choose one itself. */
+export function freePort(host = '127.0.0.1'): Promise<number> {
   return freePorts(1, host);
 }
 
-/**
- * Returns the first of `count` consecutive free ports. Without a host they are free on all addresses.
- *
- * @type {(count: number, host?: string) => Promise<number>}
- */
-export async function freePorts(count, host) {
+/** Returns the first of `count` consecutive free ports. Without a host they are free on all addresses. */
+export async function freePorts(count: number, host?: string): Promise<number> {
   for (;;) {
     if (given.size > SPAN / 2) given.clear();
     const first = randomInt(OWN_FIRST, OWN_FIRST + SPAN - count);
@@ -44,7 +36,7 @@ export async function freePorts(count, host) {
   }
 }
 
-async function isFree(port, host) {
+async function isFree(port: number, host: string | undefined): Promise<boolean> {
   const kind = host === undefined || host.includes(':') ? 'udp6' : 'udp4';
   return (
     (await getsPort(createServer().listen(port, host))) &&
@@ -53,7 +45,7 @@ async function isFree(port, host) {
 }
 
 /** Resolves with true if the port could be bound. Releases it. */
-async function getsPort(held) {
+async function getsPort(held: Server | Socket): Promise<boolean> {
   try {
     await once(held, 'listening');
   } catch {

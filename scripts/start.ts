@@ -1,11 +1,24 @@
 // Runs a cluster of demo processes on this machine until Ctrl-C: npm start -- --nodes 5 --port 4000 --engine redis
-import { fork } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { createServer } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { fileURLToPath } from 'node:url';
-import { ENGINE_NAMES, startEngine } from './engines.mjs';
+import { ENGINE_NAMES, startEngine } from './engines.ts';
+
+interface Options {
+  readonly nodes: number;
+  readonly port: number;
+  readonly engine?: string;
+  readonly disk?: boolean;
+  readonly once?: boolean;
+}
+
+interface Status {
+  readonly state: string;
+  readonly leader?: { readonly node: string };
+}
 
 const GRACE_MS = 10_000;
 const PROBE_MS = 200;
@@ -18,7 +31,7 @@ const { nodes: count, port: firstPort, engine, disk, once } = readOptions();
 const data = fileURLToPath(new URL(`../.demo-data/${firstPort}-${count}`, import.meta.url));
 const ports = Array.from({ length: count }, (_, index) => firstPort + index);
 const colours = [36, 33, 35, 32, 34, 31];
-const children = new Map();
+const children = new Map<number, ChildProcess>();
 let stopping = false;
 /** The address of the dashboard, once the nodes are green. A terminal keeps it below the log. */
 let footer = '';
@@ -37,7 +50,7 @@ const mesh = {
   CLUSTER_SIZE: String(count),
   ...(disk && { CLUSTER_STORE_DIRECTORY: data }),
 };
-const server = engine && (await startEngine(engine).catch(refuseEngine));
+const server = engine === undefined ? undefined : await startEngine(engine).catch(refuseEngine);
 if (server) console.log(`The nodes talk only to their engine: CLUSTER_ENGINE=${server.url}`);
 const shared = {
   CLUSTER_NAME: `demo-${firstPort}`,
@@ -51,15 +64,15 @@ ports.forEach(startNode);
 await announceGreen();
 if (once && !stopping) stop(0);
 
-function readOptions() {
-  const fail = (message) => {
+function readOptions(): Options {
+  const fail = (message: string): never => {
     console.error(
       `${message}\nUse: npm start -- [--nodes 1..20] [--port 1..65535] [--disk | --engine ${ENGINE_NAMES.join('|')}] [--once]`,
     );
     process.exit(1);
   };
   try {
-    const text = { type: 'string' };
+    const text = { type: 'string' } as const;
     const { values } = parseArgs({
       options: {
         nodes: text,
@@ -81,19 +94,19 @@ function readOptions() {
       fail(`--engine must be one of ${ENGINE_NAMES.join(', ')}.`);
     return { nodes, port, engine, disk, once: values.once };
   } catch (error) {
-    return fail(error.message);
+    return fail((error as Error).message);
   }
 }
 
-function refuseEngine(error) {
+function refuseEngine(error: Error): never {
   console.error(`${error.message}\nNothing was started.`);
   process.exit(1);
 }
 
-async function holdPorts() {
-  const held = [];
+async function holdPorts(): Promise<Server[]> {
+  const held: Server[] = [];
   for (const port of ports) {
-    const error = await new Promise((resolve) => {
+    const error = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
       const holder = createServer((socket) => socket.destroy());
       holder.once('error', resolve);
       held.push(holder.listen(port, () => resolve(undefined)));
@@ -106,7 +119,7 @@ async function holdPorts() {
   return held;
 }
 
-function startNode(port, index) {
+function startNode(port: number, index: number): void {
   const name = `node-${index + 1}`;
   // In its own process group: Ctrl-C only reaches this process, which then stops each node once.
   const child = fork(main, [], {
@@ -117,7 +130,7 @@ function startNode(port, index) {
     env: { ...process.env, ...shared, PORT: String(port), CLUSTER_NODE_NAME: `${name}@localhost` },
   });
   children.set(port, child);
-  for (const stream of [child.stdout, child.stderr]) {
+  for (const stream of [child.stdout!, child.stderr!]) {
     createInterface({ input: stream }).on('line', (line) => print(index, name, line));
   }
   child.once('exit', (code, signal) => {
@@ -129,7 +142,7 @@ function startNode(port, index) {
   });
 }
 
-function print(index, name, line) {
+function print(index: number, name: string, line: string): void {
   if (line.trim() === '') return;
   const colour = colours[index % colours.length];
   if (process.stdout.isTTY) {
@@ -141,7 +154,7 @@ function print(index, name, line) {
   if (footer !== '' && ++linesSinceFooter % SCREEN_LINES === 0) console.log(footer);
 }
 
-function eraseFooter() {
+function eraseFooter(): void {
   const { stdout } = process;
   if (!stdout.isTTY || footer === '') return;
   stdout.moveCursor(0, -Math.floor((footer.length - 1) / (stdout.columns || Infinity)));
@@ -149,7 +162,7 @@ function eraseFooter() {
   stdout.clearScreenDown();
 }
 
-async function announceGreen() {
+async function announceGreen(): Promise<void> {
   while (!stopping) {
     const all = await Promise.all(ports.map(status));
     const leaders = new Set(all.map((one) => one?.leader?.node));
@@ -163,16 +176,16 @@ async function announceGreen() {
   }
 }
 
-async function status(port) {
+async function status(port: number): Promise<Status | undefined> {
   try {
     const signal = AbortSignal.timeout(ANSWER_MS);
-    return await (await fetch(`http://127.0.0.1:${port}/demo/status`, { signal })).json();
+    return (await (await fetch(`http://127.0.0.1:${port}/demo/status`, { signal })).json()) as Status;
   } catch {
     return undefined;
   }
 }
 
-function stop(code) {
+function stop(code: number): void {
   if (stopping) {
     for (const child of children.values()) child.kill('SIGKILL');
     return;

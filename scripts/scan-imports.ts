@@ -1,6 +1,15 @@
 // Finds the imports of a source file, and its uses of clocks, timers and random numbers.
 import ts from 'typescript';
 
+interface Use {
+  readonly name: string;
+  readonly line: number;
+}
+
+export interface Import extends Use {
+  readonly typesOnly: boolean;
+}
+
 /**
  * The type checker keeps Node and the DOM out of the protocol. These globals belong to the language, or are
  * easy to declare.
@@ -17,10 +26,10 @@ const IMPURE = new Set([
 ]);
 
 /** Every folder may throw errors, so this class does not count as a dependency on the protocol's code. */
-const isTypeLike = (element) =>
+const isTypeLike = (element: ts.ImportSpecifier | ts.ExportSpecifier): boolean =>
   element.isTypeOnly || (element.propertyName ?? element.name).text === 'ClusterError';
 
-function takesTypesOnly(node) {
+function takesTypesOnly(node: ts.Node): boolean {
   if (ts.isImportTypeNode(node)) return true;
   if (ts.isExportDeclaration(node)) {
     if (node.isTypeOnly) return true;
@@ -39,9 +48,10 @@ function takesTypesOnly(node) {
 }
 
 /** The module name, if this AST node refers to a module. */
-function moduleNamed(node) {
+function moduleNamed(node: ts.Node): ts.Node | undefined {
   if (ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) return node.moduleSpecifier;
-  if (ts.isImportTypeNode(node)) return node.argument.literal;
+  if (ts.isImportTypeNode(node))
+    return ts.isLiteralTypeNode(node.argument) ? node.argument.literal : undefined;
   if (ts.isModuleDeclaration(node)) return node.name;
   if (ts.isExternalModuleReference(node)) return node.expression;
   if (!ts.isCallExpression(node)) return undefined;
@@ -54,7 +64,7 @@ function moduleNamed(node) {
 }
 
 /** A name after a dot or before a colon is a member, not a global. */
-function isMemberName(node) {
+function isMemberName(node: ts.Identifier): boolean {
   const { parent } = node;
   if (ts.isPropertyAccessExpression(parent)) return parent.name === node;
   if (ts.isQualifiedName(parent)) return parent.right === node;
@@ -71,7 +81,7 @@ function isMemberName(node) {
   );
 }
 
-function impurity(node) {
+function impurity(node: ts.Node): string | undefined {
   if (!ts.isIdentifier(node) || isMemberName(node)) return undefined;
   if (IMPURE.has(node.text)) return node.text;
   if (node.text !== 'Math') return undefined;
@@ -81,12 +91,12 @@ function impurity(node) {
 }
 
 /** Imports of a file, and globals that a pure file must not use. `path` determines the language. */
-export function scan(path, text) {
+export function scan(path: string, text: string): { imports: Import[]; impurities: Use[] } {
   const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-  const imports = [];
-  const impurities = [];
-  const lineOf = (node) => source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
-  const visit = (node) => {
+  const imports: Import[] = [];
+  const impurities: Use[] = [];
+  const lineOf = (node: ts.Node): number => source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
+  const visit = (node: ts.Node): void => {
     const named = moduleNamed(node);
     if (named && ts.isStringLiteralLike(named))
       imports.push({ name: named.text, line: lineOf(node), typesOnly: takesTypesOnly(node) });

@@ -3,12 +3,18 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 
+export interface Entry {
+  readonly name: string;
+  readonly home: string;
+  readonly file: string;
+}
+
 const SECTIONS = ['start', 'guides', 'patterns', 'deploy', 'mesh', 'operate', 'runbooks', 'reference'];
 /** Only the words of such blocks are names of the API. */
 const CODE = /^ *```(?:ts|js)\n([^]*?)^ *```|^ *```[^]*?^ *```|`([^`]+)`/gm;
 
-/** The words in the code of the pages for users. @param {string} root */
-function readShownWords(root) {
+/** The words in the code of the pages for users. */
+function readShownWords(root: string): Set<string> {
   const pages = [
     'README.md',
     ...readdirSync(join(root, 'libs')).map((lib) => `libs/${lib}/README.md`),
@@ -26,27 +32,28 @@ function readShownWords(root) {
 }
 
 /** Users cannot use a private member, and they do not call a constructor that is marked as internal. */
-function isHidden(node) {
-  const isPrivate = node.modifiers?.some(({ kind }) => kind === ts.SyntaxKind.PrivateKeyword);
+function isHidden(node: ts.Node): boolean {
+  const isPrivate =
+    ts.canHaveModifiers(node) && node.modifiers?.some(({ kind }) => kind === ts.SyntaxKind.PrivateKeyword);
   return isPrivate || ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
 }
 
-/**
- * @param {ts.Program} program @param {{ name: string, file: string }[]} entries @param {string} root
- * @returns {{ count: number, unshown: string[] }}
- */
-export function findUnshown(program, entries, root) {
+export function findUnshown(
+  program: ts.Program,
+  entries: readonly Entry[],
+  root: string,
+): { count: number; unshown: string[] } {
   const checker = program.getTypeChecker();
-  const resolve = (symbol) =>
+  const resolve = (symbol: ts.Symbol): ts.Symbol =>
     symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
   const exports = entries.flatMap(({ name: entry, file }) =>
     checker
-      .getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)))
+      .getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)!)!)
       .map((symbol) => ({ entry, name: symbol.name, symbol: resolve(symbol) })),
   );
   const words = readShownWords(root);
   const reached = new Set(exports.filter(({ name }) => words.has(name)).map(({ symbol }) => symbol));
-  const visit = (node) => {
+  const visit = (node: ts.Node): void => {
     if (isHidden(node)) return;
     const symbol = ts.isIdentifier(node) && checker.getSymbolAtLocation(node);
     if (symbol) reached.add(resolve(symbol));

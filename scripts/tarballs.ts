@@ -1,16 +1,15 @@
 // Packs the libraries so that they install from files, without a registry.
 import { execFileSync } from 'node:child_process';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  realpathSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
+import { readManifest, writeManifest } from './manifest.ts';
+
+interface Packing {
+  readonly root: string;
+  readonly copy: string;
+  readonly out: string;
+  readonly names: readonly string[];
+}
 
 const SCOPE = '@nest-cluster';
 
@@ -18,11 +17,12 @@ const SCOPE = '@nest-cluster';
  * Builds the named libraries of the checkout `root` into the folder `copy`, because packing changes their manifests.
  * Writes their tarballs to `out`, and returns the paths in the order of the names.
  */
-export function packTarballs({ root, copy, out, names }) {
+export function packTarballs({ root, copy, out, names }: Packing): string[] {
   copySources(root, copy, names);
-  const run = (args) => execFileSync(process.execPath, args, { cwd: copy, encoding: 'utf8' });
-  run([join(root, 'scripts/build-packages.mjs'), '--out', copy, ...names]);
-  for (const name of names) makeSiblingsPeers(join(copy, 'libs', name, 'package.json'));
+  const run = (args: readonly string[]): string =>
+    execFileSync(process.execPath, args, { cwd: copy, encoding: 'utf8' });
+  run([join(root, 'scripts/build-packages.ts'), '--out', copy, ...names]);
+  for (const name of names) makeSiblingsPeers(join(copy, 'libs', name));
   mkdirSync(out, { recursive: true });
   const folders = names.map((name) => `./libs/${name}`);
   const packed = run([
@@ -35,11 +35,13 @@ export function packTarballs({ root, copy, out, names }) {
     out,
     ...folders,
   ]);
-  return Object.values(JSON.parse(packed)).map(({ filename }) => join(out, filename));
+  return Object.values(JSON.parse(packed) as Record<string, { filename: string }>).map(({ filename }) =>
+    join(out, filename),
+  );
 }
 
 /** The script of npm. On Windows the command is a batch file, which only a shell can start. */
-export function findNpm() {
+export function findNpm(): string {
   const folders = [dirname(process.execPath), ...(process.env.PATH ?? '').split(delimiter)];
   const installed = folders.flatMap((folder) => [
     join(folder, 'npm'),
@@ -54,8 +56,8 @@ export function findNpm() {
 }
 
 /** Copies the libraries without their build, and the scripts that publish them. */
-export function copySources(root, copy, names) {
-  const isSource = (path) => !['node_modules', 'dist'].includes(basename(path));
+export function copySources(root: string, copy: string, names: readonly string[]): void {
+  const isSource = (path: string): boolean => !['node_modules', 'dist'].includes(basename(path));
   for (const part of ['libs', 'scripts', 'tsconfig.base.json'])
     cpSync(join(root, part), join(copy, part), { recursive: true, filter: isSource });
   // Our packages must resolve each other's copies, and all other modules from the installation.
@@ -72,13 +74,13 @@ export function copySources(root, copy, names) {
  * pnpm and Yarn ask the registry for a dependency even if the application has its tarball. No package manager asks for an optional
  * peer, so a forgotten tarball is never replaced by a stranger's package of that name.
  */
-function makeSiblingsPeers(file) {
-  const manifest = JSON.parse(readFileSync(file, 'utf8'));
+function makeSiblingsPeers(folder: string): void {
+  const manifest = readManifest(folder);
   for (const [name, range] of Object.entries(manifest.dependencies ?? {})) {
     if (!name.startsWith(`${SCOPE}/`)) continue;
-    delete manifest.dependencies[name];
+    delete manifest.dependencies?.[name];
     manifest.peerDependencies = { ...manifest.peerDependencies, [name]: range };
     manifest.peerDependenciesMeta = { ...manifest.peerDependenciesMeta, [name]: { optional: true } };
   }
-  writeFileSync(file, `${JSON.stringify(manifest, null, 2)}\n`);
+  writeManifest(folder, manifest);
 }

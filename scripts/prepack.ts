@@ -2,6 +2,6 @@
 import { existsSync } from 'node:fs';
 
 if (!existsSync('dist/cjs/package.json') || existsSync('dist/.tsbuildinfo')) {
-  console.error('dist is not the build for publishing. Use npm run pack, or scripts/publish.mjs.');
+  console.error('dist is not the build for publishing. Use npm run pack, or scripts/publish.ts.');
   process.exit(1);
 }

@@ -1,11 +1,10 @@
-// Rewrites the pages that say that the packages are not published, so that they install from npm: node scripts/mark-published.mjs
+// Rewrites the pages that say that the packages are not published, so that they install from npm: node scripts/mark-published.ts
 // Run it once, for the first publication, and commit the result before the tag, because the page of each package links to that tag.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const UNPUBLISHED = /not\s+published\s+yet|not\s+on\s+npm\s+yet|published\s+on\s+npm\s+yet/;
 
-/** @type {Record<string, [RegExp, string][]>} */
-const EDITS = {
+const EDITS: Record<string, [RegExp, string][]> = {
   'README.md': [
     [/ The packages are not published yet,[^]*?In your application:/, ' In your application:'],
     [/^npm install --allow-git=root .*\n/m, ''],
@@ -49,7 +48,7 @@ const rewritten = Object.entries(EDITS).flatMap(([page, edits]) => {
   if (!UNPUBLISHED.test(text)) return [];
   const [stale] = edits.find(([pattern]) => !pattern.test(text)) ?? [];
   if (stale !== undefined) {
-    console.error(`${page} no longer has ${stale}. Adjust scripts/mark-published.mjs. No page was changed.`);
+    console.error(`${page} no longer has ${stale}. Adjust scripts/mark-published.ts. No page was changed.`);
     process.exit(1);
   }
   return [

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { packTarballs } from './tarballs.mjs';
+import { packTarballs } from './tarballs.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const all = readdirSync(join(root, 'libs'));
 
-function readArguments() {
+function readArguments(): { out: string; names: string[] } {
   try {
     const { values, positionals } = parseArgs({
       options: { out: { type: 'string' } },
@@ -24,7 +24,7 @@ function readArguments() {
     };
   } catch (error) {
     console.error(
-      `${error.message}\nUsage: npm run pack -- [--out folder] [package...]\nPackages: ${all.join(' ')}`,
+      `${(error as Error).message}\nUsage: npm run pack -- [--out folder] [package...]\nPackages: ${all.join(' ')}`,
     );
     process.exit(2);
   }

@@ -1,30 +1,38 @@
 // Writes the API reference of the site: a page for each feature of core and for each other package, and their list for the sidebar.
-// node scripts/reference.mjs [folder]
+// node scripts/reference.ts [folder]
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
-import { listExports, PACKAGES, readManifest } from './reference/declarations.mjs';
-import { FEATURES, MODULE } from './reference/features.mjs';
-import { hasExample, writeSection } from './reference/sections.mjs';
+import { readManifest } from './manifest.ts';
+import { LIBS, listExports, PACKAGES, type Export } from './reference/declarations.ts';
+import { FEATURES, MODULE, type Feature } from './reference/features.ts';
+import { hasExample, writeSection, type Links } from './reference/sections.ts';
+
+interface Page {
+  readonly page: string;
+  readonly title: string;
+  readonly intro: string;
+  readonly entries: readonly Export[];
+}
 
 const DEFAULT_TARGET = fileURLToPath(new URL('../docs/api', import.meta.url));
 const GROUPS = ['Essentials', 'Functions and decorators', 'Classes', 'Types'];
 
-function findGroup(entry) {
+function findGroup(entry: Export): string {
   const { flags } = entry.symbol;
   if (hasExample(entry)) return 'Essentials';
   if (flags & ts.SymbolFlags.Class) return 'Classes';
   return flags & ts.SymbolFlags.Type ? 'Types' : 'Functions and decorators';
 }
 
-function findFeature({ file }) {
+function findFeature({ file }: Export): Feature {
   // The checkout itself may be in a folder with the name of a feature.
   const path = file.slice(file.lastIndexOf('/dist/'));
   return FEATURES.find(({ files }) => files.test(path)) ?? MODULE;
 }
 
-function listPages() {
+function listPages(): Page[] {
   const core = listExports('core');
   const ofCore = [MODULE, ...FEATURES].map((feature) => ({
     ...feature,
@@ -32,22 +40,22 @@ function listPages() {
     entries: core.filter((entry) => findFeature(entry) === feature),
   }));
   const ofOthers = PACKAGES.filter((name) => name !== 'core').map((page) => {
-    const { name, description } = readManifest(page);
+    const { name, description } = readManifest(join(LIBS, page));
     return { page, title: name, intro: description, entries: listExports(page) };
   });
   return [...ofCore, ...ofOthers];
 }
 
 /** A name that several packages export leads to the first of them. */
-function collectLinks(pages) {
-  const links = new Map();
+function collectLinks(pages: readonly Page[]): Links {
+  const links = new Map<string | ts.Symbol, string>();
   for (const { page, entries } of pages)
     for (const { name, symbol } of entries)
       for (const key of [name, symbol]) if (!links.has(key)) links.set(key, `${page}.md#${name}`);
   return links;
 }
 
-function writePage({ title, intro, entries }, links) {
+function writePage({ title, intro, entries }: Page, links: Links): string {
   const sorted = entries.toSorted((one, other) => (one.name < other.name ? -1 : 1));
   const groups = GROUPS.flatMap((group) => {
     const own = sorted.filter((entry) => findGroup(entry) === group);

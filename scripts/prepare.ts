@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { installAll } from './install.mjs';
+import { installAll } from './install.ts';
 
 if (parseInt(process.versions.node) < 26) {
   console.error(`Node ${process.versions.node} is too old: Node 26 or newer is needed.`);
@@ -13,7 +13,7 @@ if (parseInt(process.versions.node) < 26) {
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 installAll();
-await import('./bundle-page.mjs');
+await import('./bundle-page.ts');
 const compiler = join(root, 'node_modules/typescript-7/bin/tsc');
 const { status, signal } = spawnSync(process.execPath, [compiler, '-b'], { cwd: root, stdio: 'inherit' });
 if (status !== 0) {

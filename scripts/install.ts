@@ -13,17 +13,19 @@ import {
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+type Packages = Record<string, { version?: string; optional?: boolean }>;
+
 const root = fileURLToPath(new URL('..', import.meta.url));
 const tools = join(root, 'tools');
 
-/** Installs what is missing or differs from the lock files. @returns {void} */
-export function installAll() {
+/** Installs what is missing or differs from the lock files. */
+export function installAll(): void {
   installLocked(root);
   installTools();
 }
 
-/** Scripts and specs import the tools as if the root had them, so each one that it lacks gets a link there. @returns {void} */
-export function installTools() {
+/** Scripts and specs import the tools as if the root had them, so each one that it lacks gets a link there. */
+export function installTools(): void {
   installLocked(tools);
   const [from, to] = [join(tools, 'node_modules'), join(root, 'node_modules')];
   const names = readdirSync(from).flatMap((name) => {
@@ -34,8 +36,8 @@ export function installTools() {
   for (const name of names) if (!existsSync(join(to, name))) createLink(join(from, name), join(to, name));
 }
 
-/** On Windows, only a junction needs no special rights, and it can point only to a folder. @param {string} target @param {string} link */
-export function createLink(target, link) {
+/** On Windows, only a junction needs no special rights, and it can point only to a folder. */
+export function createLink(target: string, link: string): void {
   mkdirSync(dirname(link), { recursive: true });
   rmSync(link, { force: true });
   if (process.platform !== 'win32') symlinkSync(relative(dirname(link), target), link);
@@ -43,28 +45,27 @@ export function createLink(target, link) {
   else if (link.endsWith('.cmd')) writeFileSync(link, `@"${target}" %*\r\n`);
 }
 
-/** @param {string} file @returns {Record<string, { version?: string, optional?: boolean }> | undefined} */
-function readPackages(file) {
+function readPackages(file: string): Packages | undefined {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')).packages;
+    return (JSON.parse(readFileSync(file, 'utf8')) as { packages: Packages }).packages;
   } catch {
     return undefined;
   }
 }
 
-/** npm records the installed versions in node_modules/.package-lock.json. @param {string} folder @returns {boolean} */
-function isInstalled(folder) {
+/** npm records the installed versions in node_modules/.package-lock.json. */
+function isInstalled(folder: string): boolean {
   const have = readPackages(join(folder, 'node_modules/.package-lock.json'));
-  if (!have) return false;
-  return Object.entries(readPackages(join(folder, 'package-lock.json'))).every(([path, want]) => {
+  const locked = readPackages(join(folder, 'package-lock.json'));
+  if (!have || !locked) return false;
+  return Object.entries(locked).every(([path, want]) => {
     if (!path.includes('node_modules/')) return true;
     if (!have[path]) return want.optional === true;
     return have[path].version === want.version && existsSync(join(folder, path));
   });
 }
 
-/** @param {string} folder */
-function installLocked(folder) {
+function installLocked(folder: string): void {
   if (isInstalled(folder)) return;
   const npm = process.env.npm_execpath;
   if (!npm) {

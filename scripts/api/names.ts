@@ -3,14 +3,18 @@ import 'reflect-metadata';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { RequestMethod } from '@nestjs/common';
+import { RequestMethod, type Type } from '@nestjs/common';
+
+/** Imports a compiled file of a library. The types name what this script uses of it. */
+type Load = <Module>(path: string) => Promise<Module>;
+type Reader = { at: (option: string, variable: string) => unknown };
+type Management = { forRoot(): { controllers: Type[] } };
 
 const SYSTEMS = ['etcd', 'nats', 'postgres', 'redis'];
 const STRATEGIES = ['gossip', 'static', 'file', 'dns', 'epmd', 'statefulset', 'kubernetes', 'ec2', 'ecs'];
 
-/** @param {string} root @returns {Promise<string[]>} */
-export async function namesOf(root) {
-  const load = (path) => import(pathToFileURL(join(root, 'libs', path)).href);
+export async function namesOf(root: string): Promise<string[]> {
+  const load: Load = (path) => import(pathToFileURL(join(root, 'libs', path)).href);
   const metrics = [...textOf(join(root, 'libs/prometheus/src')).matchAll(/name: '(cluster_\w+)'/g)];
   // Leases and management read their variables only when they start.
   const sources = [...SYSTEMS, 'kubernetes', 'management'].map((lib) =>
@@ -28,26 +32,30 @@ export async function namesOf(root) {
   return [...new Set(names)].sort((a, b) => (a < b ? -1 : 1));
 }
 
-function textOf(folder) {
-  const files = readdirSync(folder, { recursive: true }).filter((file) =>
+function textOf(folder: string): string {
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) =>
     /(?<!\.spec|\.fixture)\.ts$/.test(file),
   );
   return files.map((file) => readFileSync(join(folder, file), 'utf8')).join('\n');
 }
 
 /** Many names are computed, so this records what the code reads. */
-async function settings(load) {
-  const { resolveOptions } = await load('core/dist/internal.js');
-  const { OptionReader } = await load('core/dist/options/option-reader.js');
-  const names = [];
-  const at = Reflect.get(OptionReader.prototype, 'at');
+async function settings(load: Load): Promise<string[]> {
+  const { resolveOptions } = await load<{ resolveOptions: (options: object, env: object) => unknown }>(
+    'core/dist/internal.js',
+  );
+  const { OptionReader } = await load<{ OptionReader: { prototype: Reader } }>(
+    'core/dist/options/option-reader.js',
+  );
+  const names: string[] = [];
+  const at = OptionReader.prototype.at;
   OptionReader.prototype.at = function (option, variable) {
     names.push(`option ${option}`);
     return at.call(this, option, variable);
   };
-  const get = (env, name) => {
-    if (String(name).startsWith('CLUSTER_')) names.push(`variable ${name}`);
-    return env[name];
+  const get = (env: NodeJS.ProcessEnv, name: string | symbol): unknown => {
+    if (String(name).startsWith('CLUSTER_')) names.push(`variable ${String(name)}`);
+    return Reflect.get(env, name);
   };
   const choices = [...STRATEGIES, ...SYSTEMS].map((name) => ({ CLUSTER_STRATEGY: name }));
   for (const choice of choices) {
@@ -55,15 +63,17 @@ async function settings(load) {
       resolveOptions({}, new Proxy({ ...choice, CLUSTER_INSECURE: 'true' }, { get }));
     } catch (error) {
       // Required settings are missing, which is reported after all were read.
-      if (error.code !== 'CLUSTER_OPTIONS_INVALID') throw error;
+      if ((error as { code?: string }).code !== 'CLUSTER_OPTIONS_INVALID') throw error;
     }
   }
   return names;
 }
 
-async function routes(load) {
-  const { ClusterManagementModule } = await load('management/dist/index.js');
-  const { DEFAULT_PATH } = await load('management/dist/management-options.js');
+async function routes(load: Load): Promise<string[]> {
+  const { ClusterManagementModule } = await load<{ ClusterManagementModule: Management }>(
+    'management/dist/index.js',
+  );
+  const { DEFAULT_PATH } = await load<{ DEFAULT_PATH: string }>('management/dist/management-options.js');
   return ClusterManagementModule.forRoot().controllers.flatMap((controller) =>
     Object.values(Object.getOwnPropertyDescriptors(controller.prototype)).flatMap(({ value }) => {
       const method = RequestMethod[value && Reflect.getMetadata('method', value)];

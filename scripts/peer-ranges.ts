@@ -1,7 +1,9 @@
 // The versions of other packages that an application may have beside ours.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { readManifest } from './manifest.ts';
 
-const LIBS = new URL('../libs/', import.meta.url);
+const LIBS = join(import.meta.dirname, '../libs');
 
 /** The manifests give these no range, because npm would refuse an application that has an older one for something else. */
 const CLIENTS = {
@@ -12,10 +14,8 @@ const CLIENTS = {
   postgres: '>=3.4.0',
 };
 
-/** The range of each peer dependency and client. @returns {Record<string, string>} */
-export function readPeerRanges() {
-  const manifests = readdirSync(LIBS).map((lib) =>
-    JSON.parse(readFileSync(new URL(`${lib}/package.json`, LIBS), 'utf8')),
-  );
+/** The range of each peer dependency and client. */
+export function readPeerRanges(): Record<string, string> {
+  const manifests = readdirSync(LIBS).map((lib) => readManifest(join(LIBS, lib)));
   return Object.assign({}, ...manifests.map(({ peerDependencies }) => peerDependencies), CLIENTS);
 }

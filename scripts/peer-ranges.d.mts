@@ -1,1 +1,0 @@
-export function readPeerRanges(): Record<string, string>;
