@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { violations } from '../../scripts/boundaries.mjs';
+import { violations } from '../../scripts/boundaries.js';
 
 const declared = () => new Set(['@nestjs/common', '@nestjs/core', 'rxjs']);
 
@@ -235,7 +235,7 @@ describe('boundaries', () => {
   it('prints the violations in a folder, and fails', () => {
     const root = mkdtempSync(join(tmpdir(), 'boundaries-'));
     const check = () =>
-      spawnSync(process.execPath, [join(__dirname, '../../scripts/boundaries.mjs'), root], {
+      spawnSync(process.execPath, [join(__dirname, '../../scripts/boundaries.ts'), root], {
         encoding: 'utf8',
       });
     try {

@@ -1,12 +1,38 @@
 // Enforces the rules for imports between folders and packages. Prints every violation, and exits with 1 if
 // there is one.
 //
-// node scripts/boundaries.mjs [root]
+// node scripts/boundaries.ts [root]
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join, posix, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { scan } from './scan-imports.ts';
+import { readManifest } from './manifest.ts';
+import { scan, type Import } from './scan-imports.ts';
+
+export interface Violation {
+  readonly path: string;
+  readonly line: number;
+  readonly what: string;
+  readonly rule: string;
+}
+
+interface SourceFile {
+  /** The path is relative to the root, and has slashes. */
+  readonly path: string;
+  readonly text: string;
+}
+
+interface Place {
+  readonly home: string;
+  readonly top: string;
+  readonly lib: string;
+  readonly folders: readonly string[];
+  readonly bare: string;
+}
+
+/** Returns the names of the dependencies of the package in a folder. */
+type Declared = (home: string) => ReadonlySet<string>;
+type Graph = Map<string, (Import & { readonly target: string })[]>;
 
 const SCANNED = ['libs', 'apps', 'test', 'bench'];
 /** Others must be able to write a package like these. */
@@ -92,27 +118,24 @@ const MACHINES = ['membership', 'leadership', 'lease-register', 'store', 'epheme
 const COMPOSITIONS = ['node-machine', 'index'];
 
 /** Location of a file: its package folder, and the path under `src` as folders and a bare name. */
-function place(path) {
-  const [top, name, ...rest] = path.split('/');
+function place(path: string): Place {
+  const [top = '', name = '', ...rest] = path.split('/');
   const inSource = rest[0] === 'src' ? rest.slice(1) : rest;
-  const bare = inSource
-    .at(-1)
-    ?.replace(/\.[cm]?[jt]sx?$/, '')
-    .replace(/\.spec$/, '');
+  const bare = (inSource.at(-1) ?? '').replace(/\.[cm]?[jt]sx?$/, '').replace(/\.spec$/, '');
   return { home: `${top}/${name}`, top, lib: name, folders: inSource.slice(0, -1), bare };
 }
 
-const packageOf = (name) => name.split('/', name.startsWith('@') ? 2 : 1).join('/');
+const packageOf = (name: string): string => name.split('/', name.startsWith('@') ? 2 : 1).join('/');
 
 /** The rule that an import within a package violates, or undefined. */
-function brokenInside(from, to, isSpec) {
+function brokenInside(from: Place, to: Place, isSpec: boolean): string | undefined {
   const [room, subroom] = from.folders;
   const [toRoom, toSubroom] = to.folders;
   if (from.lib === 'protocol') {
-    if (!MACHINES.includes(toRoom) || room === toRoom) return undefined;
+    if (!MACHINES.includes(toRoom ?? '') || room === toRoom) return undefined;
     // The fence writes the record of the lease, and runs no part of its machine.
     if (room === 'engine' && to.bare === 'lease-record') return undefined;
-    if (MACHINES.includes(room)) return `${MACHINES.join(', ')} do not import each other`;
+    if (MACHINES.includes(room ?? '')) return `${MACHINES.join(', ')} do not import each other`;
     const composes = room === undefined && COMPOSITIONS.includes(from.bare);
     return composes ? undefined : `only ${COMPOSITIONS.join(' and ')} combine the machines`;
   }
@@ -126,19 +149,24 @@ function brokenInside(from, to, isSpec) {
   return brokenOrder(CORE_FLOORS, 'core', room, toRoom ?? to.bare);
 }
 
-function brokenOrder(floors, parent, own, other) {
-  const floorOf = (name) => floors.findIndex((row) => row.includes(name));
+function brokenOrder(
+  floors: readonly string[][],
+  parent: string,
+  own: string,
+  other: string,
+): string | undefined {
+  const floorOf = (name: string): number => floors.findIndex((row) => row.includes(name));
   const unknown = [own, other].find((name) => floorOf(name) < 0);
-  if (unknown) return `${parent}/${unknown} needs a place in scripts/boundaries.mjs`;
+  if (unknown) return `${parent}/${unknown} needs a place in scripts/boundaries.ts`;
   if (own === other || floorOf(own) < floorOf(other)) return undefined;
   return `${parent}/${own} does not stand above ${parent}/${other}, and must not import it`;
 }
 
 /** One violation for each import that closes a circle. `graph`: the imports of each file, with their `target`. */
-function circles(graph) {
-  const found = [];
-  const visited = new Set();
-  const visit = (path, before) => {
+function circles(graph: Graph): Violation[] {
+  const found: Violation[] = [];
+  const visited = new Set<string>();
+  const visit = (path: string, before: readonly string[]): void => {
     if (visited.has(path)) return;
     visited.add(path);
     const trail = [...before, path];
@@ -159,11 +187,16 @@ function circles(graph) {
 }
 
 /** The web page of the management package. It imports the types of the REST API from its own package. */
-const isPage = ({ lib, folders: [first, second] }) =>
+const isPage = ({ lib, folders: [first, second] }: Place): boolean =>
   lib === 'management' && first === 'page' && second === 'client';
 
 /** The rule that an import of a package or a Node module violates, or undefined. */
-function brokenByName(from, { name, typesOnly }, isSpec, declared) {
+function brokenByName(
+  from: Place,
+  { name, typesOnly }: Import,
+  isSpec: boolean,
+  declared: Declared,
+): string | undefined {
   const own = packageOf(name);
   const ours = own.startsWith('@nest-cluster/');
   const isPublic = own === name || name === `${CORE}/engine`;
@@ -203,13 +236,9 @@ function brokenByName(from, { name, typesOnly }, isSpec, declared) {
   return `${own} is missing in the dependencies of ${from.home}`;
 }
 
-/**
- * @param files `{ path, text }`, with paths relative to the root and with slashes
- * @param declared dependencies of the package in a folder, by name
- */
-export function violations(files, declared) {
-  const found = [];
-  const graph = new Map();
+export function violations(files: readonly SourceFile[], declared: Declared): Violation[] {
+  const found: Violation[] = [];
+  const graph: Graph = new Map();
   const paths = new Set(files.map(({ path }) => path));
   for (const { path, text } of files) {
     const from = place(path);
@@ -232,7 +261,7 @@ export function violations(files, declared) {
       });
 
     for (const used of imports) {
-      let rule;
+      let rule: string | undefined;
       if (used.name.startsWith('.') || used.name.startsWith('/')) {
         const target = posix.join(posix.dirname(path), used.name);
         const source = target.replace(/js$/, 'ts');
@@ -258,7 +287,7 @@ export function violations(files, declared) {
   return [...found, ...circles(graph)];
 }
 
-function* sources(root, folder) {
+function* sources(root: string, folder: string): Generator<SourceFile> {
   for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
     const path = join(folder, entry.name);
     if (entry.isDirectory() && !SKIPPED.has(entry.name)) yield* sources(root, path);
@@ -267,20 +296,13 @@ function* sources(root, folder) {
   }
 }
 
-function main(root) {
-  const known = new Map();
-  const declared = (home) => {
-    if (!known.has(home)) {
-      const { dependencies, peerDependencies, peerDependenciesMeta } = JSON.parse(
-        readFileSync(join(root, home, 'package.json'), 'utf8'),
-      );
-      known.set(
-        home,
-        new Set(Object.keys({ ...dependencies, ...peerDependencies, ...peerDependenciesMeta })),
-      );
-    }
-    return known.get(home);
-  };
+function main(root: string): void {
+  const known = new Map<string, ReadonlySet<string>>();
+  const declared: Declared = (home) =>
+    known.getOrInsertComputed(home, () => {
+      const { dependencies, peerDependencies, peerDependenciesMeta } = readManifest(join(root, home));
+      return new Set(Object.keys({ ...dependencies, ...peerDependencies, ...peerDependenciesMeta }));
+    });
   const files = SCANNED.filter((top) => existsSync(join(root, top))).flatMap((top) => [
     ...sources(root, top),
   ]);
