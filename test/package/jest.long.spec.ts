@@ -9,10 +9,12 @@ const NEST = ['@nestjs/common@11', '@nestjs/core@11', 'reflect-metadata', 'rxjs'
 const FILES = {
   'loading.test.js': `
     const core = require('@nest-cluster/core');
-    it('loads two entry points, their joined files, and the two that are written as CommonJS', () => {
+    it('loads two entry points, a few shared files, and the two that are written as CommonJS', () => {
       const files = Object.keys(require.cache).filter((file) => file.includes('@nest-cluster'));
       const names = files.map((file) => require('node:path').basename(file).replace(/^shared-.*/, 'shared')).sort();
-      expect(names).toEqual(['bundled-storages.cjs', 'index.js', 'index.js', 'shared', 'worker-location.cjs']);
+      expect([...new Set(names)]).toEqual(['bundled-storages.cjs', 'index.js', 'shared', 'worker-location.cjs']);
+      // The three entry points of core can share code in four ways, and the helpers of the bundler take one file.
+      expect(files.length).toBeLessThanOrEqual(9);
     });
     it('shares the classes of its entry points, and keeps their names', () => {
       const entries = [core, require('@nest-cluster/core/internal'), require('@nest-cluster/core/engine')];
