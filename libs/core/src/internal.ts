@@ -159,7 +159,7 @@ export { RUN_RESULTS, shortenMessage } from '@nest-cluster/protocol';
 export { fromJson, toJson } from './store/backup/json-value.js';
 // For mutants and stand-ins in tests.
 export { MessageBus } from './channels/bus/message-bus.js';
-export { StoreInternals } from './nest/store/store-internals.js';
+export { StoreInternals } from './store/store-internals.js';
 export { PeerWait } from './messages/peer-wait.js';
 export { ClusterRuntime } from './module/cluster-runtime.js';
 export { default as bundledStorages } from './host/transformer/bundled-storages.cjs';
