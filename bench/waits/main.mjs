@@ -81,7 +81,10 @@ async function measureBackend(backend, options) {
     const lines = [
       { what: START, backend: backend.name, title, loads: { alone: cellsOf(title, starts, atStart) } },
     ];
-    for (const each of chosen) lines.push(await measureCall(systems, backend, each, options));
+    for (const each of chosen) {
+      for (const cluster of systems.slice(1)) cluster.nodes = await placeLeaderLast(cluster.nodes);
+      lines.push(await measureCall(systems, backend, each, options));
+    }
     return lines;
   });
 }
@@ -125,12 +128,16 @@ async function startPlain(processes, { open, file, env }) {
   return introduceNodes(system);
 }
 
-/** The leader is last, because most calls of an application come from other nodes. */
 async function startCluster(processes, { open, isEngine }, file) {
   const startNodes = (env) => Promise.all([1, 2, 3].map(() => processes.start(file, env)));
   const { nodes, servers } = isEngine
     ? await withServers(processes, open, (url) => startNodes(engineEnv(url)))
     : { nodes: await startNodes(clusterEnv(3)) };
+  return introduceNodes({ servers, nodes: await placeLeaderLast(nodes) });
+}
+
+/** Most calls of an application come from other nodes than the leader. On a busy machine, the leader may change during a run. */
+async function placeLeaderLast(nodes) {
   let leader;
   await until(
     async () =>
@@ -139,7 +146,7 @@ async function startCluster(processes, { open, isEngine }, file) {
     undefined,
     250,
   );
-  return introduceNodes({ servers, nodes: [...nodes.toSpliced(leader, 1), nodes[leader]] });
+  return [...nodes.toSpliced(leader, 1), nodes[leader]];
 }
 
 async function introduceNodes(system) {
