@@ -1,6 +1,6 @@
 /** Clocks that stand still until a test moves them, with the timers that follow them and random numbers from a seed. */
 import { setImmediate, setTimeout } from 'node:timers';
-import { types } from 'node:util';
+import { inspect, types } from 'node:util';
 import { TIMER_MAX_MS, type Cancel, type Runtime } from './runtime.js';
 import { seededRandom } from '@nest-cluster/protocol';
 import type { PointInTime, Duration } from './duration-options.js';
@@ -210,11 +210,13 @@ export class VirtualTime {
 export function startOf({ now = '2030-01-01T00:00:30Z' }: VirtualTimeOptions): number {
   const start = isTemporalTime(now) ? now.epochMilliseconds : new Date(now).getTime();
   if (start >= 0) return start;
-  throw new RangeError(`now is ${String(now)}; it must be a date from 1970 on, such as 2030-01-01T02:59:00Z`);
+  throw new RangeError(
+    `now is ${typeof now === 'string' ? now : inspect(now)}; it must be a date from 1970 on, such as 2030-01-01T02:59:00Z`,
+  );
 }
 
 function checked(given: Duration): number {
   const ms = numberOf(given, 'milliseconds') ?? NaN;
   if (Number.isFinite(ms) && ms >= 0) return Math.ceil(ms);
-  throw new RangeError(`the duration is ${String(given)}; it must be a number of milliseconds, 0 or more`);
+  throw new RangeError(`the duration is ${inspect(given)}; it must be a number of milliseconds, 0 or more`);
 }
