@@ -106,7 +106,13 @@ function planSchedules(calls) {
 }
 
 /** `afterWrite` resolves when a write is as safe as ours. A store without `all()` and `clear()` needs `listSessions` and `clearSessions`. */
-function planSessions({ sessions, afterWrite = async () => undefined, listSessions, clearSessions }) {
+function planSessions({
+  sessions,
+  afterWrite = async () => undefined,
+  listSessions,
+  clearSessions,
+  clear: clearStore,
+}) {
   const [get, set, touch, destroy, all, clear] = ['get', 'set', 'touch', 'destroy', 'all', 'clear'].map(
     (name) =>
       (...args) =>
@@ -125,7 +131,12 @@ function planSessions({ sessions, afterWrite = async () => undefined, listSessio
   // An id that has ended stays so for a while.
   let round = 0;
   const saveNew = (ids, value) => (round++, forEach((id) => save(`${id}-${round}`, value))(ids));
-  const saveOnlyBulk = (_, value) => endAll().then(() => saveNew(BULK, value));
+  // The first read makes connect-pg-simple create its table. `clear()` of the store removes the logouts of earlier rounds, which we keep.
+  const saveOnlyBulk = (_, value) =>
+    get('none')
+      .then(endAll)
+      .then(clearStore)
+      .then(() => saveNew(BULK, value));
   return {
     getSession: { before: forEach(save), run: (id) => get(id) },
     saveSession: { before: forEach(save), run: save },
