@@ -111,7 +111,7 @@ function planSessions({
   afterWrite = async () => undefined,
   listSessions,
   clearSessions,
-  clear: clearStore,
+  clear: forgetLogouts,
 }) {
   const [get, set, touch, destroy, all, clear] = ['get', 'set', 'touch', 'destroy', 'all', 'clear'].map(
     (name) =>
@@ -131,11 +131,11 @@ function planSessions({
   // An id that has ended stays so for a while.
   let round = 0;
   const saveNew = (ids, value) => (round++, forEach((id) => save(`${id}-${round}`, value))(ids));
-  // The first read makes connect-pg-simple create its table. `clear()` of the store removes the logouts of earlier rounds, which we keep.
+  // The first read makes connect-pg-simple create its table. Our store keeps a logout for minutes, so each round would list those of all earlier ones.
   const saveOnlyBulk = (_, value) =>
     get('none')
       .then(endAll)
-      .then(clearStore)
+      .then(forgetLogouts)
       .then(() => saveNew(BULK, value));
   return {
     getSession: { before: forEach(save), run: (id) => get(id) },

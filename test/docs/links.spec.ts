@@ -87,7 +87,9 @@ it.each(['docs/architecture.md', 'docs/internals/node.md'])(
   (page) => {
     const named = textOf(page).split('\n').flatMap(filesNamedIn);
     const isThere = (path: string) =>
-      ['libs', 'libs/core/src', 'libs/protocol/src'].some((folder) => existsSync(join(ROOT, folder, path)));
+      ['', 'libs', 'libs/core/src', 'libs/protocol/src'].some((folder) =>
+        existsSync(join(ROOT, folder, path)),
+      );
     expect(named.length).toBeGreaterThan(30);
     expect(named.filter((path) => !isThere(path))).toEqual([]);
   },

@@ -40,7 +40,7 @@ export interface ClusterSessionsOptions {
 
 const DAY_MS = 24 * 3_600_000;
 const LIFETIME_MS_MAX = TTL_MS_MAX / 2;
-const CLEARED_AT_ONCE = 64;
+const CLEARED_AT_ONCE = 256;
 
 /**
  * Web sessions that all nodes share. Pass it as `store` to `express-session` or `@fastify/session`. Each request sees the last save, and
@@ -168,9 +168,11 @@ export class ClusterSessions extends Store {
   /** Ends all sessions. */
   override clear(done?: (error?: unknown) => void): void {
     return this.#answer(done, async () => {
-      const ids: string[] = [];
-      await this.#entries.visitSessions((id) => ids.push(id));
-      await inBatches(ids, CLEARED_AT_ONCE, this.#store.internals.runtime, (id) => this.#destroy(id));
+      const found: { readonly id: string; readonly isRecord: boolean }[] = [];
+      await this.#entries.visitSessions((id, _, isRecord) => found.push({ id, isRecord }));
+      await inBatches(found, CLEARED_AT_ONCE, this.#store.internals.runtime, ({ id, isRecord }) =>
+        this.#destroy(id, isRecord),
+      );
     });
   }
 
@@ -193,8 +195,11 @@ export class ClusterSessions extends Store {
     return (await this.#entries.changeSession(id, apply, ttlOf(this.#lifetimeOf(session)))) || next === KEPT;
   }
 
-  async #destroy(id: string): Promise<void> {
-    await this.#entries.destroySession(id, (text) => this.#lifetimeOf(parseSession(text)));
+  async #destroy(id: string, isRecord = false): Promise<void> {
+    const lifetimeOf = (text: string): number => this.#lifetimeOf(parseSession(text));
+    await (isRecord
+      ? this.#entries.destroyRecord(id, lifetimeOf)
+      : this.#entries.destroySession(id, lifetimeOf));
     this.#counts.destroyed++;
   }
 

@@ -145,13 +145,13 @@ export class SessionRecords {
     });
   }
 
-  /** Writes the marker of a logout, whatever other requests write meanwhile. Only an id without a record can lack room for it. */
-  writeMarker(key: string, marker: unknown, ttlMs: number): Promise<void> {
+  /** Writes the marker of a logout, whatever other requests write meanwhile. Only an id without a record can lack room for it. `exists`: the caller has just read the record. */
+  writeMarker(key: string, marker: unknown, ttlMs: number, exists = false): Promise<void> {
     return this.runCall(async () => {
       this.checkRole();
       const { table } = this.access;
       const value = this.encode(marker);
-      const isEssential = (await table.readRecord(key)) !== undefined;
+      const isEssential = exists || (await table.readRecord(key)) !== undefined;
       try {
         if (!isEssential) await this.admit(sizeOf(value), true);
         await table.writeRecord(key, value, { ttlMs, expected: 'any', isEssential });
