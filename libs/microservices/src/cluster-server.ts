@@ -135,11 +135,11 @@ export class ClusterServer extends Server implements CustomTransportStrategy, On
   private announce(route: Route, queue: string | undefined): void {
     const glob = route.glob && literalGlob(topicOf('', queue)) + route.glob;
     const receive = (message: ClusterMessage): unknown => this.receive(route, message);
-    this.endings.push(
-      this.bus.internals.handleGlob(topicOf(route.pattern, queue), glob, receive, {
-        concurrency: CONCURRENCY,
-      }),
-    );
+    // A mock of the bus gets no messages.
+    const end = this.bus.internals?.handleGlob(topicOf(route.pattern, queue), glob, receive, {
+      concurrency: CONCURRENCY,
+    });
+    if (end !== undefined) this.endings.push(end);
   }
 
   private receive(route: Route, message: ClusterMessage): unknown {
