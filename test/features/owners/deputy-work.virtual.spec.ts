@@ -1,6 +1,7 @@
 /** Work that is written for a leader behaves the same on a deputy (L23, L24). */
 import { AsyncResource } from 'node:async_hooks';
 import { Inject, Injectable, type Provider } from '@nestjs/common';
+import { EventEmitter2, EventEmitterModule, OnEvent } from '@nestjs/event-emitter';
 import {
   Cluster,
   ClusterCron,
@@ -8,6 +9,7 @@ import {
   ClusterLeadership,
   ClusterTick,
   LeaderOnly,
+  OnEveryNode,
   OnLeadershipAcquired,
   OnLeadershipLost,
   OnStoreWritten,
@@ -69,7 +71,10 @@ async function start(worker: Provider[], api: Provider[] = [Tokens]): Promise<vo
     seed: 1,
     backend: 'engine',
     nodes: [...APIS, ...WORKERS],
-    module: (node, name) => ({ imports: [node], providers: APIS.includes(name) ? api : worker }),
+    module: (node, name) => ({
+      imports: [node, EventEmitterModule.forRoot()],
+      providers: APIS.includes(name) ? api : worker,
+    }),
   });
   await letLead(cluster.node('api@a1'));
   await cluster.advance(40_000);
@@ -298,6 +303,71 @@ it('the method of a deputy calls a leader-only method that the leader has too, a
     'api@a1',
   ]);
   for (const name of WORKERS) expect(() => cluster.node(name).get(Ledger).book()).toThrow(/api@a1 leads/);
+});
+
+it('an event that the work of a deputy emits for all nodes runs a leader-only listener once', async () => {
+  @Injectable()
+  class Mails extends Work {
+    @OnEvent('invoiced')
+    @OnEveryNode()
+    @LeaderOnly({ otherwise: 'skip' })
+    mail(): void {
+      seen.push(`mail ${this.name}`);
+    }
+
+    @OnEvent('invoiced')
+    @LeaderOnly({ otherwise: 'skip' })
+    @OnEveryNode()
+    print(): void {
+      seen.push(`print ${this.name}`);
+    }
+
+    @OnEvent('invoiced')
+    @OnEveryNode()
+    refresh(): void {
+      this.archive();
+    }
+
+    @LeaderOnly({ otherwise: 'skip' })
+    archive(): void {
+      seen.push(`archive ${this.name}`);
+    }
+
+    @OnEvent('invoiced')
+    @LeaderOnly({ otherwise: 'skip' })
+    count(): void {
+      seen.push(`count ${this.name.split('@')[0]}`);
+    }
+  }
+  @Injectable()
+  class Invoices {
+    constructor(
+      private readonly emitter: EventEmitter2,
+      private readonly mails: Mails,
+    ) {}
+
+    @OnEvent('invoiced')
+    @OnEveryNode()
+    @LeaderOnly({ otherwise: 'skip' })
+    book(): void {
+      this.mails.count();
+    }
+
+    @LeaderOnly({ forward: true })
+    async issue(): Promise<void> {
+      await this.emitter.emitAsync('invoiced');
+    }
+  }
+  await start([Mails, Invoices], [Mails, Tokens]);
+  await cluster.finish(cluster.node('worker@w1').get(Invoices).issue());
+  await cluster.advance(1_000);
+  expect(seen.toSorted()).toEqual([
+    'archive api@a1',
+    'count worker',
+    'count worker',
+    'mail api@a1',
+    'print api@a1',
+  ]);
 });
 
 it('a listener whose class is renamed in a deploy gets none of the events that the last deputy has handled', async () => {

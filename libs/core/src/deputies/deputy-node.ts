@@ -14,6 +14,7 @@ import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { Deputation } from '../leadership/owners.js';
 import { otherCandidates } from '../leadership/rank.js';
 import { WorkHold } from '../leadership/work-hold.js';
+import { trackOrigins } from '../methods/call-origin.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_BUS, OWN_EVENTS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../node/tokens.js';
@@ -148,6 +149,8 @@ export class DeputyNode implements Deputation {
     const { self, leadership, runtime, events, node } = this;
     if (self === undefined) return undefined;
     return this.posts.getOrInsertComputed(label, () => {
+      // A call from a shared event belongs to the leader, although the work of this deputy has emitted it.
+      trackOrigins();
       const deputy = new DeputyLeadership(label, (event) => this.emit(event), {
         events,
         runtime,

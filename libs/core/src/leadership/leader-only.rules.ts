@@ -11,6 +11,7 @@ import { NodeLeadership } from './node-leadership.js';
 import { subscriptionsOf } from '../node/events/handler.decorators.js';
 import { choiceOption, noteUnknown } from '../options/call-options.js';
 import { markOf, type Declaration } from '../methods/methods.js';
+import { currentOrigin, isSharedEvent } from '../methods/call-origin.js';
 import type { InstanceMap } from '../methods/instance-map.js';
 import type { Duration, WithDurations } from '../support/duration-options.js';
 import { isNestTimer } from '../host/handler-metadata.js';
@@ -136,7 +137,15 @@ export function findCallingDeputy(
   label: string,
 ): NodeLeadership | undefined {
   const caller = leadership instanceof NodeLeadership ? leadership.deputation?.findCaller(label) : undefined;
-  return caller && electionNameOf(method) === undefined && !isNestTimer(method) ? caller : undefined;
+  if (caller === undefined || electionNameOf(method) !== undefined) return undefined;
+  return isNestTimer(method) || isCalledOnEveryNode(method) ? undefined : caller;
+}
+
+/** The leader hears a shared event too, and makes this call itself. The decorators of the listener may have either order. */
+function isCalledOnEveryNode(method: object): boolean {
+  if (hasSubscription(method, 'everyNode') && isSharedEvent()) return true;
+  const origin = currentOrigin();
+  return origin?.kind === 'listener' && origin.type === 'everyNode' && origin.within === undefined;
 }
 
 /** `findLead` for a holder that keeps the result. */
