@@ -1,6 +1,6 @@
 /** Nobody begins the work of a closed id again, and a close does not wait for work that waits for it (L20). */
 import { Injectable } from '@nestjs/common';
-import { ClusterLeadership, OnElectionAcquired } from '@nest-cluster/core';
+import { ClusterLeadership, LeaderOnly, OnElectionAcquired } from '@nest-cluster/core';
 import { checkRule, outcomeOf, replaceMethod } from '../store/rules.fixture.js';
 import { Accounts, BACKENDS, listNames, startWorld, world } from './accounts.fixture.js';
 
@@ -117,6 +117,49 @@ describe.each(BACKENDS)('on the backend %s', (backend) => {
       expect([outcomes, world.held.size]).toEqual([names.map(() => 'done'), 0]);
     },
   );
+
+  it('an owner that has its id closed by a forwarded call does not wait for itself, on any node', async () => {
+    @Injectable()
+    class Registry {
+      constructor(private readonly leadership: ClusterLeadership) {}
+
+      @LeaderOnly({ forward: true })
+      remove(name: string): Promise<void> {
+        return this.close(name);
+      }
+
+      @LeaderOnly('registry', { forward: true })
+      close(name: string): Promise<void> {
+        return this.leadership.closeElection(name);
+      }
+    }
+    const cluster = await startWorld(backend, { providers: () => [Accounts, Registry] });
+    const [names, go] = [listNames(3), Promise.withResolvers<void>()];
+    const outcomes: unknown[] = [];
+    world.onConnect = async ({ election, node }) => {
+      await go.promise;
+      outcomes.push(await outcomeOf(cluster.node(node).get(Registry).remove(election)));
+    };
+    await world.open(names);
+    go.resolve();
+    await cluster.advance(500);
+    expect([outcomes, world.held.size]).toEqual([names.map(() => 'done'), 0]);
+  });
+
+  it('election() enters a closed id again once the entry of its pattern is deleted', async () => {
+    const cluster = await startWorld(backend);
+    await closeLongAgo([ONE]);
+    await cluster.finish(cluster.node('a').store.clear());
+    await cluster.advance(1_000);
+    cluster.node('b').leadership.election(ONE);
+    await cluster.advance(15_000);
+    expect(world.connects).toHaveLength(0);
+    await cluster.finish(cluster.node('a').store.delete('nest-cluster:election:account:*'));
+    await cluster.advance(1_000);
+    cluster.node('b').leadership.election(ONE);
+    await cluster.advance(15_000);
+    expect(world.ownerOf(ONE)).toBe('b');
+  });
 
   it('an owner that closes another id in its clean-up waits for the clean-up of that one', async () => {
     const cluster = await startWorld(backend);

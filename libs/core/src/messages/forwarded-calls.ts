@@ -15,6 +15,7 @@ import {
 import { followLeadership } from '../leadership/deputy-leadership.js';
 import type { NodeLeadership } from '../leadership/node-leadership.js';
 import { NamedLeadership } from '../leadership/named-leadership.js';
+import { listWaitingOpenings, runForOpenings } from '../leadership/waiting-openings.js';
 import { checkTopic, requestLimits } from './arguments.js';
 import type { ClusterBus } from './cluster-bus.js';
 import { topicHandler } from './topic-handler.js';
@@ -54,6 +55,8 @@ type Arguments = ArrayLike<unknown> & {
   readonly instances?: readonly Instance[];
   /** Set if each call of the method names its own election. */
   readonly election?: string;
+  /** The openings whose work waits for the call. Missing if there are none. */
+  readonly callers?: readonly string[];
 };
 
 /** Sends and answers the calls of one method. Returns a function that ends the answers. */
@@ -96,9 +99,15 @@ export function forward(
   const encodeArguments = (args: readonly unknown[], leadership: NodeLeadership): Arguments => {
     const { result, instances } = codec.encode(args);
     const list = result as unknown[];
-    if (isNamed && leadership instanceof NamedLeadership)
-      return Object.assign({ length: list.length, instances, election: leadership.election }, list);
-    return instances.length === 0 ? list : Object.assign({ length: list.length, instances }, list);
+    const callers = listWaitingOpenings();
+    const details = {
+      ...(instances.length > 0 && { instances }),
+      ...(isNamed && leadership instanceof NamedLeadership && { election: leadership.election }),
+      ...(callers.length > 0 && { callers }),
+    };
+    return Object.keys(details).length === 0
+      ? list
+      : Object.assign({ length: list.length, ...details }, list);
   };
   const electionFor = (body: unknown): NodeLeadership => {
     const election = findElection((body as Arguments).election);
@@ -108,7 +117,7 @@ export function forward(
   const run = async (body: Arguments, leadership?: NodeLeadership): Promise<Outcome> => {
     try {
       const args = codec.decode({ result: Array.from(body), instances: body.instances ?? [] }, receiver);
-      const result = await method.apply(instance, args as unknown[]);
+      const result = await runForOpenings(body.callers, () => method.apply(instance, args as unknown[]));
       if (takesLastValue && isObservable(result))
         return codec.encode(
           await lastValueFrom(await (leadership ?? electionFor(body)).runAsLeader(() => result)),

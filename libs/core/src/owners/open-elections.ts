@@ -10,6 +10,7 @@ import { isElectionName, type MainLeadership } from '../leadership/main-leadersh
 import { checkFences, confirmFences, isInsideWork } from '../leadership/current-work.js';
 import type { NodeLeadership } from '../leadership/node-leadership.js';
 import type { Openings } from '../leadership/owners.js';
+import { listWaitingOpenings } from '../leadership/waiting-openings.js';
 import { LocalNode } from '../node/local-node.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import type { ClusterStore } from '../store/cluster-store.js';
@@ -123,10 +124,7 @@ export class OpenElections implements Openings {
     await this.patterns.markPattern(name);
     // The owner waits for this work, which would thus wait for itself.
     if (election !== undefined && isInsideWork(election)) return;
-    const callers = this.leadership
-      .listHeld()
-      .flatMap((each) => (isInsideWork(each) && each.openingId) || []);
-    const closing = { name, id: closed.id, callers };
+    const closing = { name, id: closed.id, callers: listWaitingOpenings() };
     await this.waits.awaitUnlessRing(closing, () => this.awaitOwner(closing, owner));
   }
 
