@@ -125,6 +125,18 @@ describe.each(BACKENDS)('the spread on the backend %s', (backend) => {
     expect(world.ownerOf('account:0')).toBe(to);
   });
 
+  it('leaves an id with its owner if an operator has named that node', async () => {
+    const cluster = await startWorld(backend, { spare: ['d'] });
+    const names = listNames(12);
+    await world.open(names);
+    const owners = names.map((name) => world.ownerOf(name));
+    for (const [at, name] of names.entries())
+      await cluster.finish(cluster.node('b').leadership.moveElection(name, owners[at]));
+    await cluster.node('d').start();
+    await cluster.advance(60_000);
+    expect([names.map((name) => world.ownerOf(name)), world.connects.length]).toEqual([owners, 12]);
+  });
+
   it('leaves an election whose job runs, and those that are not open', async () => {
     const cluster = await startWorld(backend, { providers: () => [Accounts, AccountJob] });
     await world.open(listNames(1));

@@ -82,6 +82,11 @@ export class Heirs {
     return this.bus.handlersOf(TOPIC);
   }
 
+  /** An operator has named the node that has the election already. */
+  pin(election: NodeLeadership): void {
+    this.pinned.add(election);
+  }
+
   isPinned(name: string): boolean {
     const election = this.findElection(name);
     return election !== undefined && this.pinned.has(election);

@@ -40,7 +40,7 @@ interface MoveRequest {
 }
 
 /** A refusal travels as an answer, so that it keeps its code. */
-type MoveAnswer = { readonly type: 'moved' } | { readonly type: 'noHeir' } | { readonly type: 'notLeader' };
+type MoveAnswer = { readonly type: 'moved' | 'stays' | 'noHeir' | 'notLeader' };
 
 @Injectable()
 export class Placement implements Placing {
@@ -149,10 +149,10 @@ export class Placement implements Placing {
   async move(name: string, to: string | undefined): Promise<void> {
     const findLeader = () => this.leadership.peekElection(name)?.leader ?? undefined;
     const last = findLeader();
-    if (last !== undefined && last.name === to) return;
     const answer =
       last && (await this.bus.request(last.name, MOVE_TOPIC, { name, to }, { timeoutMs: MOVE_MS }));
     const { type = 'notLeader' } = (answer ?? {}) as Partial<MoveAnswer>;
+    if (type === 'stays') return;
     if (type === 'notLeader')
       throw new ClusterError(
         'CLUSTER_NOT_LEADER',
@@ -174,6 +174,10 @@ export class Placement implements Placing {
   private async answerMove({ name, to }: MoveRequest): Promise<MoveAnswer> {
     const election = this.leadership.entered.get(name);
     if (!election?.isLeading) return { type: 'notLeader' };
+    if (to === this.node.started().plane.view().self.name) {
+      this.heirs.pin(election);
+      return { type: 'stays' };
+    }
     const { self } = this.offers;
     const others = this.offers
       .listWorkers()
