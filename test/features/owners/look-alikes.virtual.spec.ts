@@ -139,6 +139,16 @@ checkRule(
   },
 );
 
+it('a renamed method does not run beside its predecessor if each process has a name of its own', async () => {
+  const [purge, cleanUp] = [createTimer('Purge'), createTimer('CleanUp')];
+  await start({
+    'shop-7d9f8-x2k4p@a': [purge],
+    'shop-7d9f8-mq7zt@b': [purge],
+    'shop-5c6b4-h8wvn@c': [cleanUp],
+  });
+  expect(await listRunning(2 * MINUTE)).toEqual(['Purge']);
+});
+
 it('a renamed method of a deputy goes on at once, and a new one waits', async () => {
   @Injectable()
   class Reports {

@@ -10,7 +10,7 @@ import type { LeaderTerm } from '../leadership/leader-term.js';
 import { CLEAN_UP_MS } from '../leadership/term-reports.js';
 import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
-import { kindOfNode } from '../options/node-address.js';
+import { kindOfProcess, readBaseName } from '../options/node-address.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 import { OWN_BUS, OWN_LEADERSHIP, RESOLVED_OPTIONS, RUNTIME } from '../node/tokens.js';
 import { RECALL_TOPIC, REPORT_TOPIC, type DeputyAnswer, type DeputyRequest } from './messages.js';
@@ -66,7 +66,7 @@ export class Appointments {
 
   /** The base name of this node. */
   get kind(): string {
-    return kindOfNode(this.node.started().plane.view().self.name, this.options.declaredBase);
+    return kindOfProcess(this.node.started().plane.view().self.name, readBaseName(this.options.fallbackName));
   }
 
   get hasDeputies(): boolean {

@@ -17,7 +17,7 @@ import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import { RUNTIME, RESOLVED_OPTIONS } from '../node/tokens.js';
 import { isNestTimer } from '../host/handler-metadata.js';
-import { kindOfNode } from '../options/node-address.js';
+import { kindOfProcess, readBaseName } from '../options/node-address.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 
 /** The entry which says that a node announces its offers. A node of 0.9.0 needs the value true in it. */
@@ -28,7 +28,7 @@ const ELECTION = 'election:';
 const DEPUTY = 'deputy:';
 /** That method has kept failing there. */
 const FAILED = 'failed:';
-/** The `CLUSTER_NODE_BASENAME` of a node with methods. It is empty if the node has none. */
+/** The `CLUSTER_NODE_BASENAME` or the package name of a node with methods. */
 const BASE = 'base:';
 /** A method, and a hash of its times. */
 const TIMES = 'times:';
@@ -79,7 +79,7 @@ export class LeaderOffers {
       written: ({ node, key }) => {
         const offerer = this.byNode.get(node.incarnation) ?? this.meet(node);
         offerer.keys.add(key);
-        if (key.startsWith(BASE)) offerer.kind = kindOfNode(node.name, key.slice(BASE.length) || undefined);
+        if (key.startsWith(BASE)) offerer.kind = kindOfProcess(node.name, key.slice(BASE.length));
         if (key.startsWith(BASE) || key.startsWith(METHOD)) this.noteSharersLater();
         this.changes.next();
       },
@@ -152,7 +152,7 @@ export class LeaderOffers {
 
   /** `times`: the expression or the interval of a timer or a job. */
   offerMethod(label: string, election: string | undefined, times?: string): void {
-    if (this.methods.size === 0) this.offer(BASE + (this.options.declaredBase ?? ''));
+    if (this.methods.size === 0) this.offer(BASE + readBaseName(this.options.fallbackName));
     if (times !== undefined && election === undefined) this.offer(`${TIMES}${label}\n${hashText(times)}`);
     const key = `${METHOD}${label}${suffixOf(election)}`;
     this.methods.getOrInsert(election, new Set()).add(key);

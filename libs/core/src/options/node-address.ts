@@ -64,8 +64,26 @@ export function baseOf(name: string): string | undefined {
 export function kindOfNode(name: string, declaredBase: string | undefined): string {
   const base = baseOf(name) ?? '';
   if (typeof declaredBase !== 'string') return base;
-  const [named, declared] = [base, declaredBase].map((each) => each.replace(/(?=-)(?<!-\d+)(-\d+)+$/, ''));
+  const [named, declared] = [base, declaredBase].map(dropNumbers);
   return named === declared ? base : `${base}/${declaredBase}`;
+}
+
+/** `CLUSTER_NODE_BASENAME` or the package name, as the name from `defaultNodeName` has it. */
+export function readBaseName(fallbackName: string): string {
+  return dropNumbers(baseOf(fallbackName) ?? '');
+}
+
+/**
+ * What a process shares with the one that replaces it in a deploy. A given name with a digit, such as that of a pod, may belong to one
+ * process alone, so only the base name counts then.
+ */
+export function kindOfProcess(name: string, baseName: string): string {
+  const named = baseOf(name) ?? baseName;
+  return /\d/.test(named) || named === baseName ? baseName : `${named}/${baseName}`;
+}
+
+function dropNumbers(base: string): string {
+  return base.replace(/(?=-)(?<!-\d+)(-\d+)+$/, '');
 }
 
 /** A replacement for a generated name that another process has. */
