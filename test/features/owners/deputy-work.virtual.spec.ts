@@ -17,7 +17,7 @@ import {
 } from '@nest-cluster/core';
 import { RUNTIME, type Runtime, unwrapLeadership } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
-import { replaceMethod } from '../store/rules.fixture.js';
+import { checkRule, replaceMethod } from '../store/rules.fixture.js';
 
 const APIS = ['api@a1', 'api@a2', 'api@a3'];
 const WORKERS = ['worker@w1', 'worker@w2'];
@@ -274,6 +274,46 @@ it('a leader whose handler keeps failing does not break off a run of which its d
   expect(seen).toEqual(['begun', 'done']);
   await cluster.eventually('the lead has moved', () => cluster.leader?.name !== 'api@a1', 40_000);
 });
+
+checkRule(
+  'a leader that yields to a node with more methods does not break off a run of which its deputy has not told it yet',
+  async () => {
+    @Injectable()
+    class Reports extends Work {
+      @ClusterCron('0 0 1 1 *', { name: 'report' })
+      @LeaderOnly()
+      async render({ signal }: ClusterTick): Promise<void> {
+        seen.push('begun');
+        await new Promise<void>((resolve) => {
+          this.runtime.after(20_000, resolve);
+          signal.addEventListener('abort', () => resolve());
+        });
+        seen.push(signal.aborted ? 'aborted' : 'done');
+      }
+    }
+    const api: Provider[] = [Tokens];
+    await start([Reports], api);
+    await replaceMethod('Appointments', 'resignBetweenRuns', async (resign, args) => {
+      if (seen.length === 0) await cluster.node('worker@w1').get(ClusterCrons).run('report');
+      while (seen.length === 0)
+        await new Promise<void>((resolve) => cluster.node('api@a1').get<Runtime>(RUNTIME).after(1, resolve));
+      return resign(...args);
+    })();
+    api.push(Reports);
+    await cluster.node('api@a3').stop();
+    await cluster.node('api@a3').start();
+    await cluster.eventually('the run has ended', () => seen.length > 1, 100_000);
+    expect(seen.slice(0, 2)).toEqual(['begun', 'done']);
+    await cluster.eventually('the lead has moved', () => cluster.leader?.name === 'api@a3', 40_000);
+  },
+  {
+    'the leader dismisses no deputy': replaceMethod(
+      'Appointments',
+      'dismissDeputies',
+      async (_, [stepDown]) => (stepDown as () => unknown)(),
+    ),
+  },
+);
 
 it('the method of a deputy calls a leader-only method that the leader has too, and nothing else on its node can', async () => {
   @Injectable()
