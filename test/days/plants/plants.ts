@@ -366,7 +366,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'a logout does nothing': {
     file: 'session/src/cluster-sessions.ts',
-    from: 'await this.#entries.destroySession(',
+    from: 'await (isRecord',
     to: 'if (!PLANTED) $&',
     fault: 'outlives its logout',
     seed: 11,

@@ -11,6 +11,7 @@ import {
   PostponeError,
   type ClusterSchedule,
   type ClusterTick,
+  type RunQuery,
 } from '@nest-cluster/core';
 import { resolveOptions } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, fakeLocks } from '@nest-cluster/testing';
@@ -24,7 +25,12 @@ let work: (tick: ClusterTick) => unknown;
 
 @Injectable()
 class Worker {
-  @OnClusterSchedule('mail', { backoffMs: seconds(1), timeoutMs: seconds(60), retry: () => seconds(40) })
+  @OnClusterSchedule('mail', {
+    keepRunsMs: seconds(3_600),
+    backoffMs: seconds(1),
+    timeoutMs: seconds(60),
+    retry: () => seconds(40),
+  })
   send(tick: ClusterTick): unknown {
     runs.push(Math.round((cluster.now - START.epochMilliseconds) / 10_000) * 10);
     return work(tick);
@@ -89,6 +95,26 @@ describe('on a node', () => {
     await schedule({ delay: 0 });
     await cluster.advance('100s');
     expect(runs).toEqual([0, at]);
+  });
+
+  it('the history is listed between two times', async () => {
+    await schedule({ delay: seconds(30) });
+    await cluster.advance(seconds(60));
+    const count = async (query: RunQuery) =>
+      (await cluster.finish(get(ClusterCrons).listRuns(query))).runs.length;
+    expect(await count({ since: START, until: START.add(seconds(50)).toZonedDateTimeISO('UTC') })).toBe(1);
+    expect(await count({ since: START.add(seconds(50)) })).toBe(0);
+    await expect(count({ since: seconds(5) as never })).rejects.toMatchObject({
+      code: 'CLUSTER_OPTIONS_INVALID',
+    });
+  });
+
+  it('the error for a refused value shows it, and says what to pass', async () => {
+    await expect(get(ClusterBus).request('node-1', 'silent', 1, { timeoutMs: MONTH })).rejects.toThrow(
+      'is P1M',
+    );
+    expect(() => new PostponeError(Temporal.PlainDate.from('2031-01-01') as never)).toThrow('ZonedDateTime');
+    expect(() => resolveOptions({ sessionMs: MONTH } as object, {})).toThrow('without months');
   });
 
   it('an entry, a request, a lock and a rate limit last as long as it says', async () => {

@@ -125,6 +125,18 @@ describe.each(BACKENDS)('the spread on the backend %s', (backend) => {
     expect(world.ownerOf('account:0')).toBe(to);
   });
 
+  it('rejects a move that another node than the named one has won', async () => {
+    const cluster = await startWorld(backend);
+    await world.open(listNames(1));
+    const to = world.running.find(({ name }) => name !== world.ownerOf('account:0'));
+    unwrapLeadership(to!.leadership).entered.get('account:0')!.standBack(true);
+    await expect(cluster.finish(to!.leadership.moveElection('account:0', to!.name))).rejects.toMatchObject({
+      code: 'CLUSTER_NOT_LEADER',
+      message: expect.stringContaining(`took it before ${to!.name}`),
+    });
+    expect(world.ownerOf('account:0')).not.toBe(to!.name);
+  });
+
   it('leaves an id with its owner if an operator has named that node', async () => {
     const cluster = await startWorld(backend, { spare: ['d'] });
     const names = listNames(12);

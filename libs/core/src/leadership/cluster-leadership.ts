@@ -58,7 +58,7 @@ export class ClusterLeadership extends Leadership {
 
   /**
    * Hands an election by name to the node `to`, or else to the candidate that leads the fewest. Its owner first finishes its calls.
-   * Resolves when the next term has begun. Rejects with `CLUSTER_NOT_LEADER` if no node leads it, and with `CLUSTER_NODE_UNKNOWN` if
+   * Resolves when the next term has begun. Rejects with `CLUSTER_NOT_LEADER` if no node leads it or another one than `to` wins, and with `CLUSTER_NODE_UNKNOWN` if
    * there is no such candidate.
    */
   async moveElection(name: string, to?: string): Promise<void> {

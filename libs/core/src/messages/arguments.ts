@@ -7,6 +7,7 @@ import { TOPIC_BYTES_MAX } from '../codecs/bus-format.js';
 import { numberOf } from '../support/typed-value.js';
 import { noteUnknown } from '../options/call-options.js';
 import type { WithDurations } from '../support/duration-options.js';
+import { isTemporal } from '../support/temporal.js';
 
 const GROUP_BYTES_MAX = 512;
 const TIMEOUT_MS = 5_000;
@@ -83,6 +84,7 @@ export function invalid(problem: string): ClusterError {
 
 /** The start of a value, for error messages. */
 export function shown(value: unknown): string {
+  if (isTemporal(value)) return String(value);
   try {
     const [line = ''] = inspect(value, { depth: -1, customInspect: false }).split('\n', 1);
     return line.length > 80 ? `${line.slice(0, 80)}…` : line;

@@ -156,19 +156,25 @@ export class Placement implements Placing {
     if (type === 'notLeader')
       throw new ClusterError(
         'CLUSTER_NOT_LEADER',
-        `the election ${name} was not moved, because it has no known leader`,
+        `the election ${name} was not moved, because it is closed or has no known leader`,
       );
     if (type === 'noHeir')
       throw new ClusterError(
         'CLUSTER_NODE_UNKNOWN',
         `the election ${name} was not moved, because ${to === undefined ? 'it has no other started candidate' : `${to} is no started candidate in it`}`,
       );
-    if (await holdsWithin(MOVE_MS, () => (findLeader()?.token ?? 0) > (last?.token ?? 0), this.runtime))
-      return;
-    throw new ClusterError(
-      'CLUSTER_CALL_TIMEOUT',
-      `the election ${name} has no new leader ${MOVE_MS} ms after its move`,
-    );
+    if (!(await holdsWithin(MOVE_MS, () => (findLeader()?.token ?? 0) > (last?.token ?? 0), this.runtime)))
+      throw new ClusterError(
+        'CLUSTER_CALL_TIMEOUT',
+        `the election ${name} has no new leader ${MOVE_MS} ms after its move`,
+      );
+    // The heir only goes first. Another node wins if the heir is slow, or if another move was under way.
+    const next = findLeader()?.name;
+    if (to !== undefined && next !== to)
+      throw new ClusterError(
+        'CLUSTER_NOT_LEADER',
+        `the election ${name} has moved, but ${next} took it before ${to}; repeat the call`,
+      );
   }
 
   private async answerMove({ name, to }: MoveRequest): Promise<MoveAnswer> {

@@ -15,6 +15,7 @@ import {
   type Unit,
 } from './typed-value.js';
 import { isRecord } from './unknown-value.js';
+import { hasMonths } from './temporal.js';
 
 /** One setting: its names, and its value in code. */
 export interface Setting {
@@ -138,9 +139,9 @@ export class SettingReader {
       const number = integerOf(value, unitOf(setting.option));
       return number !== undefined && number >= min && number <= max ? number : undefined;
     };
-    const advice = isAmbiguousNumber(this.given(setting))
-      ? ', without a point or comma, which is ambiguous'
-      : '';
+    const given = this.given(setting);
+    let advice = hasMonths(given) ? ', or a duration without months and years' : '';
+    if (isAmbiguousNumber(given)) advice = ', without a point or comma, which is ambiguous';
     return this.read<number | T>(setting, `a whole number from ${min} to ${max}${advice}`, accept, fallback);
   }
 

@@ -26,6 +26,6 @@ export function totalMs(value: unknown): number | undefined {
   return Math.ceil(value.with({ weeks: 0, days: 7 * value.weeks + value.days }).total('milliseconds'));
 }
 
-function isTemporalDuration(value: unknown): value is Temporal.Duration {
+export function isTemporalDuration(value: unknown): value is Temporal.Duration {
   return tagOf(value) === 'Temporal.Duration';
 }

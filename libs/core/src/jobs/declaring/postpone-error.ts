@@ -3,7 +3,7 @@ import type { Duration, TemporalTime } from '../../support/duration-options.js';
 import { isBareNumber } from '../../support/typed-value.js';
 import { invalidOption } from '../../options/call-options.js';
 import { instantOf, readDelay } from './option-values.js';
-import { isTemporalTime } from '../../support/temporal.js';
+import { isTemporal, isTemporalDuration } from '../../support/temporal.js';
 
 /** A job or a handler of schedules throws this error to run the same tick later. That uses no attempt, and is no failure. */
 export class PostponeError extends Error {
@@ -21,13 +21,21 @@ export class PostponeError extends Error {
         until,
         'a number of milliseconds, or a text with a unit, such as 120s',
       );
-    this.until =
-      types.isDate(until) || isTemporalTime(until)
-        ? new Date(
-            instantOf('the time of a PostponeError', until, 'a valid Date, such as new Date(seconds * 1000)'),
-          )
-        : readDelay('the duration of a PostponeError', until, 'a Date');
+    this.until = isPointInTime(until)
+      ? new Date(
+          instantOf(
+            'the time of a PostponeError',
+            until,
+            'a valid Date, such as new Date(seconds * 1000), or a Temporal.Instant or ZonedDateTime',
+          ),
+        )
+      : readDelay('the duration of a PostponeError', until, 'a Date');
   }
+}
+
+/** A value of Temporal without a zone counts too, so that its error names the values that have one. */
+function isPointInTime(until: Duration | Date | TemporalTime): until is Date | TemporalTime {
+  return types.isDate(until) || (isTemporal(until) && !isTemporalDuration(until));
 }
 
 /** 0 counts too, because `Math.max(0, readyAt - Date.now())` makes the same loop. */

@@ -5,6 +5,7 @@ import { firstRunIdAt } from '../../backend/run-log.js';
 import { flagOption, invalidOption, isUnset, noteUnknown } from '../../options/call-options.js';
 import { choice, instantOf, whole } from '../declaring/option-values.js';
 import type { PointInTime } from '../../support/duration-options.js';
+import { isTemporal } from '../../support/temporal.js';
 
 /** A row of the history: an attempt that has ended, or work that was cancelled or missed. */
 export interface ClusterRun extends EndedRun {
@@ -133,5 +134,7 @@ export function readRunQuery(query: RunQuery): RunFilter {
 
 function readTime(field: string, time: RunQuery['since']): string | undefined {
   if (isUnset(time)) return undefined;
-  return firstRunIdAt(Number(time) === 0 ? 0 : Math.min(instantOf(`${field} of ${CALL}`, time), TIME_MAX));
+  return firstRunIdAt(
+    !isTemporal(time) && Number(time) === 0 ? 0 : Math.min(instantOf(`${field} of ${CALL}`, time), TIME_MAX),
+  );
 }
