@@ -1,5 +1,11 @@
 /** What features need from a backend. The mesh and the engine backend each implement all of it. */
-import type { ClusterError, Register, RegisterChange, RegisterOperation, RegisterOutcome } from '@nest-cluster/protocol';
+import type {
+  ClusterError,
+  Register,
+  RegisterChange,
+  RegisterOperation,
+  RegisterOutcome,
+} from '@nest-cluster/protocol';
 import type { ControlPlane } from './control-plane.js';
 
 /** Which nodes are up. */
