@@ -123,7 +123,8 @@ async function isWatched(origin: string): Promise<void> {
   expect(JSON.parse(cluster.text)).toMatchObject({ state: 'green', size: { expected: 3, current: 3 } });
   const page = await fetch(`${origin}/cluster/ui?token=${TOKEN}`);
   expect([page.status, page.headers.get('content-type')]).toEqual([200, 'text/html; charset=utf-8']);
-  expect(await page.text()).toMatch(/new [\w$]+\(\)\.start\(\)/);
+  // The last statement of the script starts the page.
+  expect(await page.text()).toMatch(/\.readAgain\(\);\}\)\(\);\s*<\/script>/);
 }
 
 beforeAll(() => {

@@ -12,6 +12,7 @@ import {
 import { ClusterHealthIndicator } from '@nest-cluster/terminus';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Keyv } from 'keyv';
+import { Keyv as Keyv5 } from 'keyv-5';
 
 const BUDGET = 100_000;
 const PAGE = 'x'.repeat(2_000);
@@ -212,18 +213,25 @@ describe('the cache', () => {
     expect(logged(/several nodes may load/)).toHaveLength(1);
   });
 
-  it('keeps nothing that was cleared if namespaces share an adapter, and says so', async () => {
-    const store = cacheOf('a');
-    const users = new Keyv({ store, namespace: 'users' });
-    const others = [
-      new Keyv({ store, namespace: 'orders' }),
-      new Keyv({ store: cacheOf('a'), namespace: 'teas' }),
-    ];
-    for (const keyv of [users, ...others]) await cluster.finish(keyv.set('7', 1));
-    await cluster.finish(users.clear());
-    expect([...storeOf('a').keys()]).toEqual(['cache:teas:7']);
-    expect(logged(/several namespaces/)).toHaveLength(1);
-  });
+  // Only Keyv 6 says for which namespace it clears.
+  it.each([
+    [5, Keyv5 as unknown as typeof Keyv, ['cache:teas:7'], 1],
+    [6, Keyv, ['cache:orders::7', 'cache:teas::7'], 0],
+  ])(
+    'keeps nothing that Keyv %i has cleared if namespaces share an adapter',
+    async (_, Cache, left, warnings) => {
+      const store = cacheOf('a');
+      const users = new Cache({ store, namespace: 'users' });
+      const others = [
+        new Cache({ store, namespace: 'orders' }),
+        new Cache({ store: cacheOf('a'), namespace: 'teas' }),
+      ];
+      for (const keyv of [users, ...others]) await cluster.finish(keyv.set('7', 1));
+      await cluster.finish(users.clear());
+      expect([...storeOf('a').keys()].toSorted()).toEqual(left);
+      expect(logged(/several namespaces/)).toHaveLength(warnings);
+    },
+  );
 });
 
 describe('what users pass', () => {
