@@ -48,7 +48,7 @@ it('lets locks and jobs pass, and caches all values later, with their original e
 });
 
 it('would stop locks if the values did not wait', async () => {
-  const provider = ['access', 'provider'].reduce<object>(
+  const provider = ['internals', 'access', 'provider'].reduce<object>(
     (parent, name) => Reflect.get(parent, name),
     leader.store,
   );

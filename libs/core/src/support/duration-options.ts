@@ -8,6 +8,7 @@ export interface TemporalDuration {
 /** A `Temporal.Instant` or a `Temporal.ZonedDateTime`, named like `TemporalDuration`. */
 export interface TemporalTime {
   readonly [Symbol.toStringTag]: 'Temporal.Instant' | 'Temporal.ZonedDateTime';
+  /** Milliseconds since 1970. */
   readonly epochMilliseconds: number;
 }
 
