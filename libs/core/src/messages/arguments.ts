@@ -84,8 +84,8 @@ export function invalid(problem: string): ClusterError {
 
 /** The start of a value, for error messages. */
 export function shown(value: unknown): string {
-  if (isTemporal(value)) return String(value);
   try {
+    if (isTemporal(value)) return String(value);
     const [line = ''] = inspect(value, { depth: -1, customInspect: false }).split('\n', 1);
     return line.length > 80 ? `${line.slice(0, 80)}…` : line;
   } catch {
