@@ -1,18 +1,14 @@
 /** New generated days with real processes. `DAYS_SEED` sets the first seed, and `DAYS_ON_SERVERS` their number on each server. */
 import { randomInt } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { Day } from '../days/director/day.js';
-import { describeFaults } from '../days/ledger/ledger.js';
-import { RealStage } from '../days/real/real-stage.js';
+import { EngineWiring } from '../days/real/engine-wiring.js';
 import { drawStory } from '../days/story/draw-story.js';
-import { describeStory, RECIPES, type Act, type Story } from '../days/story/story.js';
+import { RECIPES, type Act, type Story } from '../days/story/story.js';
 import { ENGINES } from '../integration/engines/engines.js';
-import { DAYS, DAYS_MS } from '../support/days.js';
+import { DAYS_MS } from '../support/days.js';
+import { expectWorkDone, playStory } from '../support/real-days.js';
 
 const first = Number(process.env['DAYS_SEED'] ?? randomInt(1_000_000_000));
 const length = Number(process.env['DAYS_ON_SERVERS'] ?? 2);
-const RESULTS = join(__dirname, '../../test-results');
 
 /** Real time is dear, so a day has all recipes, and no long waits. */
 async function drawShortStory(seed: number): Promise<Story> {
@@ -42,21 +38,10 @@ for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name 
       async (seed) => {
         const story = await drawShortStory(seed);
         const server = await engine.start();
-        const stage = new RealStage(story.setup, {
-          program: join(DAYS, 'real/node.js'),
-          server,
-          urlAt: engine.urlAt,
-        });
+        const wiring = new EngineWiring({ server, urlAt: engine.urlAt, latencyMs: story.setup.latencyMs });
         try {
-          const journal = await new Day(stage, story).live();
-          mkdirSync(RESULTS, { recursive: true });
-          writeFileSync(
-            join(RESULTS, `day-${engine.name}-${seed}.txt`),
-            [...describeStory(story), ...journal.describeNotes()].join('\n'),
-          );
-          expect(describeFaults(journal)).toEqual([]);
+          expectWorkDone(await playStory(`${engine.name}-${seed}`, story, wiring));
         } finally {
-          await stage.close();
           await server.close();
         }
       },

@@ -1,29 +1,18 @@
-/** Runs a day with real processes on a real server. */
-import { fork, type ChildProcess } from 'node:child_process';
+/** Runs a day with real processes. */
+import type { ChildProcess } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Launch, Note } from '../story/notes.js';
 import type { Stage, StageProcess } from '../story/stage.js';
-import type { Outage, Setup } from '../story/story.js';
-import { DelayingProxy } from './delaying-proxy.js';
-
-export interface Venue {
-  /** The compiled `node.ts`. */
-  readonly program: string;
-  readonly server: { readonly port: number; kill(): Promise<void>; start(): Promise<void> };
-  readonly urlAt: (port: number) => string;
-}
-
-/** The server learns so much later that a process has vanished. */
-const KEEPALIVE_MS = 60_000;
+import type { Outage } from '../story/story.js';
+import type { Wiring } from './wiring.js';
 
 export class RealStage implements Stage {
-  private readonly children = new Map<DelayingProxy, Promise<ChildProcess>>();
-  private slowness = { latencyMs: 0, until: 0 };
-  private restarts = Promise.resolve();
+  private readonly children: Promise<ChildProcess>[] = [];
 
+  /** `findProgram` returns the path of the compiled `node.ts` for that process. */
   constructor(
-    private readonly setup: Setup,
-    private readonly venue: Venue,
+    private readonly wiring: Wiring,
+    private readonly findProgram: (launch: Launch) => string,
   ) {}
 
   get now(): number {
@@ -35,26 +24,22 @@ export class RealStage implements Stage {
   }
 
   launch(launch: Launch, write: (note: Note) => void): StageProcess {
-    const { program, server, urlAt } = this.venue;
-    const line = new DelayingProxy(
-      server.port,
-      () => Math.random() * (this.now < this.slowness.until ? this.slowness : this.setup).latencyMs,
-    );
+    const plug = this.wiring.plugIn(this.findProgram(launch), launch);
     let ending: Note<'exited'>['how'] = 'failedStart';
     let blocks = 0;
-    const child = line.listen().then((port) =>
-      fork(program, [JSON.stringify(launch)], { env: { CLUSTER_ENGINE: urlAt(port) }, execArgv: [] })
+    const child = plug.child.then((process) =>
+      process
         .on('message', write)
         .on('close', () => write({ type: 'exited', how: ending, at: this.now, pid: launch.pid })),
     );
     const signal = (name: NodeJS.Signals): void => void child.then((process) => process.kill(name));
-    this.children.set(line, child);
+    this.children.push(child);
     return {
       // An order for a process that has just ended is lost, like a request.
       send: (order) => void child.then((process) => process.send(order, () => undefined)),
       end: (how) => {
         ending = how;
-        if (how === 'vanish') line.cut(KEEPALIVE_MS, true);
+        plug.pull(how);
         signal(how === 'stop' ? 'SIGTERM' : 'SIGKILL');
       },
       block: (ms) => {
@@ -62,32 +47,22 @@ export class RealStage implements Stage {
         signal('SIGSTOP');
         setTimeout(() => --blocks === 0 && signal('SIGCONT'), ms);
       },
-      cut: (ms, isSilent) => line.cut(ms, isSilent),
-      // The proxy cannot tell events from answers.
-      cutLink: (ms) => line.cut(ms, true),
+      cut: (ms, isSilent) => plug.cut(ms, isSilent),
+      cutLink: (ms, host) => plug.cutLink(ms, host),
       delayChanges: () => undefined,
     };
   }
 
   slowDown(latencyMs: number, ms: number): void {
-    this.slowness = { latencyMs, until: this.now + ms };
+    this.wiring.slowDown(latencyMs, ms);
   }
 
-  /** The disk of the server is that of the test, so a stall stands in for a full one. */
   disturbStorage(how: Outage, ms: number): void {
-    if (how !== 'restart') return this.children.forEach((_, line) => line.cut(ms, true));
-    const over = pause(ms);
-    this.restarts = this.restarts.then(async () => {
-      await Promise.all([this.venue.server.kill(), over]);
-      await this.venue.server.start();
-    });
+    this.wiring.disturbStorage(how, ms);
   }
 
   async close(): Promise<void> {
-    for (const [line, child] of this.children) {
-      (await child).removeAllListeners('close').kill('SIGKILL');
-      line.close();
-    }
-    await this.restarts;
+    for (const child of this.children) (await child).removeAllListeners('close').kill('SIGKILL');
+    await this.wiring.close();
   }
 }
