@@ -1,5 +1,4 @@
-import { PROJECTS } from './scripts/test-tiers.mjs';
-
+// A spec's folder tells what it needs. scripts/test.ts selects the projects of each command.
 const shared = {
   // All projects then share one cache of transformed files.
   id: 'nest-cluster',
@@ -17,27 +16,35 @@ const shared = {
   transformIgnorePatterns: [],
 };
 
-const SET_UP = {
-  specs: ['test-timeout.cjs'],
-  engine: ['test-timeout.cjs', 'engine-backend.ts'],
-  PostgreSQL: ['test-timeout.cjs', 'server-backend.ts'],
-  Redis: ['test-timeout.cjs', 'server-backend.ts'],
-};
+function defineProject(name, folders, settings = {}) {
+  return { ...shared, displayName: name, testMatch: [`<rootDir>/${folders}/**/*.spec.ts`], ...settings };
+}
 
-/** A path alone must not start servers, which the machine may lack. */
-const isSelected = (name) => process.argv.some((word) => word.split('=').at(-1) === name);
+function defineServer(name) {
+  return defineProject(name, 'test/backends', {
+    setupFilesAfterEnv: ['<rootDir>/test/support/server-backend.ts'],
+    globals: { SERVER: name },
+  });
+}
 
 export default {
-  projects: Object.entries(PROJECTS)
-    .filter(([name]) => ['specs', 'engine'].includes(name) || isSelected(name))
-    .map(([name, pattern]) => ({
-      ...shared,
-      displayName: name,
-      testRegex: pattern.source,
-      setupFilesAfterEnv: SET_UP[name].map((file) => `<rootDir>/test/support/${file}`),
-      globals: { SERVER: name },
-    })),
-  testSequencer: '<rootDir>/test/support/sequencer.cjs',
+  projects: [
+    defineProject('node', '{libs/*/src,apps/*/src,test/!(system|package|long)}'),
+    defineProject('engine', 'test/backends', {
+      setupFilesAfterEnv: ['<rootDir>/test/support/engine-backend.ts'],
+    }),
+    defineServer('PostgreSQL'),
+    defineServer('Redis'),
+    defineProject('system', 'test/{system,package}'),
+    defineProject('long', 'test/long/!(alone)'),
+    defineProject('alone', 'test/long/alone', {
+      runner: '<rootDir>/test/support/serial-runner.cjs',
+      globals: { RUNS_ALONE: true },
+    }),
+  ],
+  reporters: ['default', '<rootDir>/test/support/reporter.cjs'],
+  // Tests wait for conditions and report the missing one. A short timeout would end them before that on a busy machine.
+  testTimeout: 600_000,
   coverageProvider: 'v8',
   collectCoverageFrom: [
     'libs/*/src/**/*.ts',

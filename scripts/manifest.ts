@@ -10,6 +10,7 @@ export interface Manifest {
   exports: Record<string, string | { import: { types: string; default: string } }>;
   schematics?: string;
   dependencies?: Record<string, string>;
+  devDependencies?: Record<string, string>;
   peerDependencies?: Record<string, string>;
   peerDependenciesMeta?: Record<string, { optional: boolean }>;
 }

@@ -18,10 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { part: quick, shard: 1/1 }
-          - { part: system, shard: 1/2 }
-          - { part: system, shard: 2/2 }
+        part: [node, system --shard=1/2, system --shard=2/2]
     runs-on: ubuntu-latest
     timeout-minutes: 40
     # The system tests install packages of Debian, and create network namespaces.
@@ -40,13 +37,11 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - uses: actions/cache@v5
-        if: matrix.part == 'system'
+        if: matrix.part != 'node'
         with:
           path: /usr/local/nats/nats-server
           key: nats-${{ hashFiles('scripts/ci-packages.sh') }}
       - run: bash .ci/run ${{ matrix.part }}
-        env:
-          TEST_SHARD: ${{ matrix.shard }}
 
   desktop:
     strategy:
@@ -69,4 +64,4 @@ jobs:
         shell: bash
         timeout-minutes: 3
       - run: npm test
-      - run: npm run test:virtual
+      - run: npm test -- test/

@@ -15,9 +15,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22]
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 120
     # The tests install packages of Debian, and create network namespaces.
     container:
       image: node:26-bookworm
@@ -40,6 +40,6 @@ jobs:
       - run: bash scripts/ci-packages.sh
       # Schemathesis is a package of Python.
       - run: apt-get update -qq && apt-get install -y -qq python3-venv
-      - run: npm run test:long
+      - run: npm run test:long -- --shard=${{ matrix.shard }}/8
         env:
-          TEST_SHARD: ${{ matrix.shard }}/22
+          CAMPAIGN_SHARE: 1

@@ -32,4 +32,4 @@ jobs:
           path: /usr/local/nats/nats-server
           key: nats-${{ hashFiles('scripts/ci-packages.sh') }}
       - run: bash scripts/ci-packages.sh
-      - run: npm run test:newest
+      - run: node scripts/test-newest.ts

@@ -36,7 +36,8 @@ jobs:
         run: |
           kind create cluster --name platforms --config test/platforms/kubernetes/kind.yaml --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
           echo "PLATFORMS_KUBECONFIG=$RUNNER_TEMP/kubeconfig" >> "$GITHUB_ENV"
-      - run: npm run test:platforms -- ${{ matrix.setups }}
+      - run: npm run build
+      - run: node test/platforms/dist/main.js ${{ matrix.setups }}
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

@@ -29,7 +29,7 @@ jobs:
           package-manager-cache: false
       - run: npm ci
       - run: npm test
-      - run: npm run test:virtual
+      - run: npm test -- test/
 
   system:
     uses: ./.github/workflows/ci.yml

@@ -2,10 +2,10 @@
  * Disables rules one at a time, with the checkers that must detect each. Verifies that the chaos tests find
  * real bugs.
  */
-import { CHOICE_MUTANTS } from '../simulation/mutants/choices.js';
-import type { Mutant } from '../simulation/mutants/mutant.js';
-import { STORE_MUTANTS } from '../simulation/mutants/store.js';
-import { VOTER_MUTANTS } from '../simulation/mutants/voters.js';
+import { CHOICE_MUTANTS } from '../simulator/mutants/choices.js';
+import type { Mutant } from '../simulator/mutants/mutant.js';
+import { STORE_MUTANTS } from '../simulator/mutants/store.js';
+import { VOTER_MUTANTS } from '../simulator/mutants/voters.js';
 import type { PlanSettings } from './nemesis/plan.js';
 
 const MUTANTS = [...STORE_MUTANTS, ...CHOICE_MUTANTS, ...VOTER_MUTANTS] as const;

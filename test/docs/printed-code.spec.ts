@@ -36,8 +36,7 @@ it('the manual prints each file of the folder "printed"', () => {
 
 it('each test of the guides is printed as it runs', () => {
   const guides = readPages(...listPages('guides', 'mesh', 'patterns'));
-  const tests: readonly string[] =
-    readExample('guide-tests.virtual.spec.ts').match(/^it\([^]*?^\}\);\n/gm) ?? [];
-  expect(tests).toHaveLength(readExample('guide-tests.virtual.spec.ts').match(/^it\(/gm)?.length ?? -1);
+  const tests: readonly string[] = readExample('guide-tests.spec.ts').match(/^it\([^]*?^\}\);\n/gm) ?? [];
+  expect(tests).toHaveLength(readExample('guide-tests.spec.ts').match(/^it\(/gm)?.length ?? -1);
   expect(tests.filter((code) => !guides.includes(fence(code)))).toEqual([]);
 });

@@ -39,7 +39,7 @@ it('links to a script that is compiled here', () => {
   expect(page).toContain(readFileSync(join(__dirname, 'script-example.ts'), 'utf8'));
 });
 
-// `test/package/git.long.spec.ts` runs the whole module in one process and in three.
+// `test/long/package/git.spec.ts` runs the whole module in one process and in three.
 it('contains a job whose count every node can read', async () => {
   const printed = jest.spyOn(console, 'log').mockImplementation(() => undefined);
   const cluster = await ClusterTestingModule.start({

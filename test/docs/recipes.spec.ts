@@ -1,4 +1,4 @@
-/** The settings of the recipes without which `npm run test:platforms` fails. This spec keeps them where no Docker runs. */
+/** The settings of the recipes without which `test/platforms` fails. This spec keeps them where no Docker runs. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPages } from './pages.js';

@@ -1,4 +1,4 @@
-/** The manifests and READMEs that a release publishes. `test/long/registry.spec.ts` publishes and installs them. */
+/** The manifests and READMEs that a release publishes. `test/long/package/registry.spec.ts` publishes and installs them. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

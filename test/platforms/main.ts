@@ -1,4 +1,4 @@
-/** Runs the shipped files on Docker and on Kubernetes: npm run test:platforms [-- <parts of the names of setups>] */
+/** Runs the shipped files on Docker and on Kubernetes: node test/platforms/dist/main.js [<parts of the names of setups>] */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -8,7 +8,7 @@ The test never uses your current context. With Docker, kubectl and kind (https:/
 
   export PLATFORMS_DOCKER_HOST=unix:///var/run/docker.sock PLATFORMS_KUBECONFIG=/tmp/platforms.kubeconfig
   DOCKER_HOST=$PLATFORMS_DOCKER_HOST kind create cluster --name platforms --kubeconfig $PLATFORMS_KUBECONFIG --wait 5m
-  npm run test:platforms
+  node test/platforms/dist/main.js
 
 "docker context ls" shows the address of your engine.`;
 

@@ -1,4 +1,4 @@
-/** Specs with `.backends` in their names run on the mesh and on each engine. */
+/** The specs in `test/backends` run on the mesh and on each engine. */
 export const IS_ENGINE = process.env['TEST_BACKEND'] === 'engine';
 
 /** For a promise that only the mesh makes. CI counts a skipped test as failed, unless its name says that it does not apply. */

@@ -5,7 +5,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
-import { installedProgram } from '../integration/engines/server-process.js';
+import { installedProgram } from '../system/engines/server-process.js';
 
 /** The shell has no windows to draw, so it needs a third less processor time than the whole browser. */
 export const CHROMIUM = installedProgram('chromium-headless-shell');

@@ -1,5 +1,5 @@
 /** Nodes with disks whose lease is in Redis. */
-import { startRedis } from '../integration/engines/redis-server.js';
+import { startRedis } from '../system/engines/redis-server.js';
 import { DISK_NODE, type DiskCluster } from './disk-cluster.js';
 
 export async function withRedisLease(

@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describePostgres, PostgresServer, urlOf } from '../integration/engines/postgres-server.js';
-import { describeRedis, startRedis } from '../integration/engines/redis-server.js';
-import type { Describe } from '../integration/engines/server-process.js';
+import { describePostgres, PostgresServer, urlOf } from '../system/engines/postgres-server.js';
+import { describeRedis, startRedis } from '../system/engines/redis-server.js';
+import type { Describe } from '../system/engines/server-process.js';
 import { forkNodes } from './fork-nodes.js';
 import { freePort } from './free-port.js';
 import { PAGE_TOKEN } from './page-harness.js';

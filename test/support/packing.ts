@@ -1,6 +1,6 @@
 /** Creates tarballs of the packages, and runs programs until they end. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, existsSync, readdirSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdtempSync, readdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { packTarballs } from '../../scripts/tarballs.js';
 
@@ -23,11 +23,14 @@ export function run(
   }
 }
 
-/** The folder with the tarballs of `npm run pack`, and their build in `source`. A tier packs once, and a single spec for itself. */
+/** The folder with the tarballs of `npm run pack`, and their build in `source`. All specs of a run share it. */
 export function packedFolder(workshop: string): string {
-  const out = process.env['PACKED_LIBRARIES'] ?? join(workshop, 'packed');
-  if (!existsSync(out))
-    packTarballs({ root: ROOT, copy: join(out, 'source'), out, names: readdirSync(join(ROOT, 'libs')) });
+  const link = process.env['PACKED_LIBRARIES'] ?? join(workshop, 'packed');
+  if (existsSync(link)) return realpathSync(link);
+  // Another worker may pack at the same time, so a folder gets the shared name only when it is complete.
+  const out = mkdtempSync(`${link}-`);
+  packTarballs({ root: ROOT, copy: join(out, 'source'), out, names: readdirSync(join(ROOT, 'libs')) });
+  if (!existsSync(link)) symlinkSync(out, link, 'junction');
   return out;
 }
 

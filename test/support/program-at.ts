@@ -3,7 +3,7 @@ import { basename, dirname, extname, join } from 'node:path';
 
 export const PROGRAMS = join(__dirname, '../programs');
 
-/** The bundle of this program, which starts faster. `npm test` creates it (scripts/bundle-programs.ts). Otherwise the program itself. */
+/** The bundle of this program, which starts faster. scripts/bundle-programs.ts creates it. Otherwise the program itself. */
 export function programAt(path: string): string {
   const folder = process.env['PROGRAM_BUNDLES'];
   const part = dirname(path) === PROGRAMS ? 'programs' : '';

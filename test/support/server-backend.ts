@@ -17,7 +17,7 @@ import {
   type MemoryConnection,
   type MemoryEngine,
 } from '@nest-cluster/testing';
-import { ENGINES, type EngineServer } from '../integration/engines/engines.js';
+import { ENGINES, type EngineServer } from '../system/engines/engines.js';
 import './engine-backend.js';
 
 /** The testing package keeps these two parts to itself. */

@@ -5,11 +5,12 @@
  */
 const ROOM = Number(process.env['NEST_CLUSTER_ROOM'] ?? 4);
 
+/** `jest.config.mjs` sets it. */
+declare const RUNS_ALONE: true | undefined;
+
 export function withRoom(promisedMs: number): number {
-  if (process.env['TESTS_SHARE_CORES'] !== undefined)
-    throw new Error(
-      'A test that bounds time must run alone: add the mark of scripts/test-tiers.mjs to its name',
-    );
+  if (typeof RUNS_ALONE === 'undefined')
+    throw new Error('A test that bounds time belongs in test/long/alone');
   return promisedMs * ROOM;
 }
 

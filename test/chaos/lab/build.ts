@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Mutant } from '../../simulation/mutants/mutant.js';
+import type { Mutant } from '../../simulator/mutants/mutant.js';
 
 const SCOPE = '@nest-cluster';
 const MAIN = 'apps/demo/dist/main.js';

@@ -1,7 +1,7 @@
 /** What the comparisons of our adapters with their Redis originals share. */
 import type { INestApplication } from '@nestjs/common';
 import { seededRandom } from '@nest-cluster/protocol';
-import type { Scope } from '../../integration/engines/nodes.js';
+import type { Scope } from '../../system/engines/nodes.js';
 
 export type Pair<Item> = readonly [Item, Item];
 export type Choose = <const Item>(items: readonly Item[]) => Item;

@@ -4,8 +4,8 @@ import { EntryPubSub } from '@nest-cluster/core/engine';
 import type { MirrorStore } from '@nest-cluster/core/internal';
 import { MemoryEngine } from '@nest-cluster/testing';
 import { Logger } from '@nestjs/common';
-import { listenTo, mirrorOf, signalOf } from '../../integration/engines/engine-parts.js';
-import { Scope } from '../../integration/engines/nodes.js';
+import { listenTo, mirrorOf, signalOf } from '../../system/engines/engine-parts.js';
+import { Scope } from '../../system/engines/nodes.js';
 
 const scope = Scope.ofEachTest();
 let engine: MemoryEngine;

@@ -1,5 +1,5 @@
-import { PostgresServer, startPgBouncer, urlOf } from '../../integration/engines/postgres-server.js';
-import { startRedis } from '../../integration/engines/redis-server.js';
+import { PostgresServer, startPgBouncer, urlOf } from '../../system/engines/postgres-server.js';
+import { startRedis } from '../../system/engines/redis-server.js';
 import { freePort } from '../../support/free-port.js';
 
 export type Backend = 'mesh' | 'PostgreSQL' | 'PgBouncer' | 'Redis';

@@ -8,7 +8,7 @@ import { ClusterSessions } from '@nest-cluster/session';
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import express, { type Response } from 'express';
 import session from 'express-session';
-import { Scope } from '../../integration/engines/nodes.js';
+import { Scope } from '../../system/engines/nodes.js';
 
 const scope = Scope.ofEachTest();
 let cluster: ClusterTestingModule;

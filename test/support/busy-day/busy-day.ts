@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Engine } from '../../integration/engines/engines.js';
+import type { Engine } from '../../system/engines/engines.js';
 import { DelayingProxy } from '../../days/real/delaying-proxy.js';
 import { forkNodes } from '../fork-nodes.js';
 import { linesOf } from '../lines.js';

@@ -1,5 +1,5 @@
 /** The tests of a busy day. They check progress and cost as well as safety. */
-import type { Engine } from '../../integration/engines/engines.js';
+import type { Engine } from '../../system/engines/engines.js';
 import { ROUND_MS, runBusyDay } from './busy-day.js';
 import { callsIn, figuresOf, IDLE_GROWTH_MAX, NAMES, sumOf, type Day, type NodeRound } from './day.js';
 

@@ -1,4 +1,4 @@
-/** `nest add` in projects that differ from a new one. `test/long/nest-add-matrix.spec.ts` builds and starts real ones. */
+/** `nest add` in projects that differ from a new one. `test/long/package/nest-add-matrix.spec.ts` builds and starts real ones. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

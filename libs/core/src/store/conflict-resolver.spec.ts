@@ -54,7 +54,7 @@ const items = fc.array(item, { maxLength: 12 });
 const COUNT = 5_000;
 
 describe('unionSets', () => {
-  it('returns each distinct item once, like a comparison of all pairs (timed)', async () => {
+  it('returns each distinct item once, like a comparison of all pairs', async () => {
     await fc.assert(
       fc.property(fc.clone(items, 2), fc.clone(items, 2), ([one, copy], [other, again]) => {
         const expected = plainly([...one, ...other, ...copy, ...again]);

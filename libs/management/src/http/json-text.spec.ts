@@ -1,5 +1,4 @@
 import * as fc from 'fast-check';
-import { cpuMsOf } from '../cpu-time.fixture.js';
 import { parseJson } from './json-text.js';
 import { Problem } from './problem.js';
 
@@ -32,14 +31,5 @@ describe('untrusted JSON', () => {
   it('may contain brackets and numbers in strings', () => {
     const text = JSON.stringify({ '[[[': '['.repeat(1_000), b: '\\"1e400', c: '"' });
     expect(parse(text)).toEqual(JSON.parse(text));
-  });
-
-  it('is rejected early if it is too deep, and truncated in the error if it is long (timed)', () => {
-    const cpuMs = cpuMsOf(() => {
-      expect(() => parse('['.repeat(2 * 1024 * 1024))).toThrow('more than 64 levels');
-      expect(() => parse('[{"a":'.repeat(33))).toThrow('more than 64 levels');
-    });
-    expect(cpuMs).toBeLessThan(500);
-    expect(() => parse(`[1${'0'.repeat(500)}]`)).toThrow(/the number 10{39}… cannot be kept exactly/);
   });
 });

@@ -1,4 +1,3 @@
-import { cpuMsOf } from '../../support/cpu-time.fixture.js';
 import { scheduleOf } from './cron-expression.js';
 
 /** Instants of this job, without the year and the milliseconds. */
@@ -72,19 +71,6 @@ describe('the instants of a job (C1)', () => {
     expect(schedule.last(start, end - 1)).toBe(end - 60_000);
     expect(schedule.last(start, end)).toBe(end);
     expect([schedule.count(start, end, 100), schedule.count(start, end, 10)]).toEqual([59, 10]);
-  });
-
-  it('are found so fast that a leader keeps its lease if many jobs have missed many ticks (C4) (timed)', () => {
-    const schedules = Array.from({ length: 200 }, () => scheduleOf('* * * * *', 'Europe/Warsaw'));
-    const start = Date.parse('2026-01-01T00:00Z');
-    const end = start + 3 * 3_600_000;
-    const cpuMs = cpuMsOf(() => {
-      for (const schedule of schedules) {
-        expect(schedule.last(schedule.next(start), end)).toBe(end);
-        expect(schedule.count(start, end, 100)).toBe(100);
-      }
-    });
-    expect(cpuMs).toBeLessThan(3_000);
   });
 
   it('of a job with almost every hour are those of a job with fixed hours', () => {

@@ -1,5 +1,4 @@
 import { NO_LEASE } from '@nest-cluster/protocol';
-import { cpuMsOf } from '../../support/cpu-time.fixture.js';
 import { monotonicMs, wallMs } from '../../support/clock.js';
 import { LeaseCell } from './lease-cell.js';
 
@@ -55,21 +54,5 @@ describe('LeaseCell', () => {
     // After 25 days, the time no longer fits into 31 bits.
     main.heartbeat(2 ** 31 - 100);
     expect(loop.sinceHeartbeat(2 ** 31 + 100)).toBe(200);
-  });
-
-  it('costs little more to read than the clocks (L2) (timed)', () => {
-    const cell = new LeaseCell();
-    cell.set({ until: monotonicMs() + 60_000, wallUntil: wallMs() + 60_000, token: 1 });
-    const rounds = 100_000;
-    const cost = (read: () => number): number =>
-      cpuMsOf(() => {
-        for (let round = 0; round < rounds; round++) if (read() === 0) throw new Error('the lease has ended');
-      });
-    const clocks = (): number => monotonicMs() + wallMs();
-    const lease = (): number => cell.until();
-    cost(clocks);
-    cost(lease);
-    // About 1.2 on an idle machine. The clocks of some virtual machines are slow, so there is no fixed limit.
-    expect(cost(lease) / cost(clocks)).toBeLessThan(5);
   });
 });

@@ -1,2 +1,0 @@
-export const SIZES: Readonly<Record<string, string>>;
-export function readsSize(path: string): boolean;

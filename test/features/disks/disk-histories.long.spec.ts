@@ -1,3 +1,0 @@
-/** The random histories of whole applications with old and damaged disks, with more seeds. */
-process.env['DISK_HISTORY_SEEDS'] ??= '10';
-jest.requireActual('./disk-histories.virtual.spec.js');

@@ -1,0 +1,5 @@
+import { testsMaliciousNode } from '../../support/fuzz/malicious-node.js';
+
+describe('a cluster with a malicious node', () => {
+  testsMaliciousNode(600);
+});

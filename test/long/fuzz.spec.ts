@@ -1,5 +1,0 @@
-import { testsMaliciousNode } from '../support/fuzz/malicious-node.js';
-
-describe('a cluster with a malicious node (timed)', () => {
-  testsMaliciousNode(600);
-});

@@ -1,9 +1,0 @@
-/** The campaigns of `test/simulation` about deploys and changing voters, with many seeds. */
-import { DEPLOY_CAMPAIGNS, chooseSeeds } from '../simulation/campaigns.js';
-import { firstViolation } from '../simulation/first-violation.js';
-
-jest.setTimeout(30 * 60_000);
-
-it.each(DEPLOY_CAMPAIGNS)('$title, for up to $seeds seeds', async ({ options, seeds }) => {
-  expect(await firstViolation(...options.split(' '), ...chooseSeeds(seeds))).toBeNull();
-});
