@@ -4,6 +4,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 
 const UNPUBLISHED = /not\s+published\s+yet|not\s+on\s+npm\s+yet|published\s+on\s+npm\s+yet/;
 
+/** A guide that takes one of our packages from git, and then installs what that package works with. */
+const GUIDE_INSTALLATION: [RegExp, string] = [
+  /The packages are not published yet, so take `(\S+)`[^]*?```sh\nnpm install /,
+  '```sh\nnpm install $1 ',
+];
+
 const EDITS: Record<string, [RegExp, string][]> = {
   'README.md': [
     [/ The packages are not published yet,[^]*?In your application:/, ' In your application:'],
@@ -11,6 +17,8 @@ const EDITS: Record<string, [RegExp, string][]> = {
     [/ --skip-install/, ''],
   ],
   'CHANGELOG.md': [[/ None is published on npm yet\./, '']],
+  'docs/guides/health.md': [GUIDE_INSTALLATION],
+  'docs/guides/transactions.md': [GUIDE_INSTALLATION],
   'apps/examples/README.md': [
     [/# the packages are not published yet/, '# the examples use the packages of this checkout'],
   ],

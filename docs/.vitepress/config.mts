@@ -77,8 +77,9 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   ],
   Reference: [
     ['Options', 'reference/options'],
+    ['All events', 'reference/events'],
     ['Rules of jobs', 'reference/jobs'],
-    ['Rules of leader-only timers', 'reference/timers'],
+    ['Rules of cron jobs, intervals and timeouts', 'reference/timers'],
     ['Rules of the store', 'reference/store'],
     ['Guarantees', 'reference/guarantees'],
     ['Errors and warnings', 'reference/errors'],

@@ -1,5 +1,5 @@
 /**
- * The example of `docs/guides/events.md` compiles and works, and the page contains every decorator for events and every member of `Cluster`.
+ * The example of `docs/guides/events.md` compiles and works, and its reference contains every decorator for events and every member of `Cluster`.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { readPages } from './pages.js';
 import { Pager } from './services.js';
 
 const page = readPages('guides/events');
+const reference = readPages('reference/events');
 
 it('contains an example that is compiled here', () => {
   const code = readFileSync(join(__dirname, 'events-example.ts'), 'utf8');
@@ -40,12 +41,12 @@ it('contains every decorator for events', () => {
     (name) => name.startsWith('On') && !['OnClusterMessage', 'OnClusterSchedule'].includes(name),
   );
   expect(decorators.length).toBeGreaterThan(15);
-  expect(decorators.filter((name) => !page.includes(`\`@${name}(`))).toEqual([]);
+  expect(decorators.filter((name) => !reference.includes(`\`@${name}(`))).toEqual([]);
 });
 
 it('contains every public member of Cluster', () => {
   const members = Object.getOwnPropertyNames(core.Cluster.prototype);
   const internal = ['constructor', 'plane', 'view', 'describeAll', 'describe', 'isSelf'];
-  const missing = members.filter((name) => !internal.includes(name) && !page.includes(`\`${name}`));
+  const missing = members.filter((name) => !internal.includes(name) && !reference.includes(`\`${name}`));
   expect(missing).toEqual([]);
 });

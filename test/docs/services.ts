@@ -71,3 +71,9 @@ export abstract class Tasks {
 export abstract class PriceGateway {
   abstract notify(id: string): void;
 }
+
+export abstract class Messenger {
+  /** Resolves when the signal has aborted and the connection has ended. */
+  abstract stayConnected(account: string, signal: AbortSignal): Promise<void>;
+  abstract send(account: string, text: string): Promise<void>;
+}

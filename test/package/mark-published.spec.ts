@@ -34,6 +34,10 @@ it('lets the pages install from npm, and changes nothing in a further run', () =
     // That section also shows how to install a commit that is not released.
     expect(readCopy(page).split('\n## Installation\n')[0]).not.toMatch(/--skip-install|--allow-git/);
   }
+  expect(readCopy('docs/guides/health.md')).toContain(
+    '\nnpm install @nest-cluster/terminus @nestjs/terminus\n',
+  );
+  expect(readCopy('docs/guides/transactions.md')).toContain('\nnpm install @nest-cluster/postgres pg\n');
   const before = PAGES.map(readCopy);
   expect(runScript().status).toBe(0);
   expect(PAGES.map(readCopy)).toEqual(before);

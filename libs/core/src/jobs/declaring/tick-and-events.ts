@@ -27,8 +27,9 @@ export class ClusterTick<Data = unknown> {
     /** Fencing token. It grows when another node takes over a run. Pass it to the resources that the job changes. */
     readonly token: number,
     /**
-     * Aborts when this node must give up the run, after `timeoutMs`, and after `cancel()`. If you stop early, throw, because a method
-     * that returns has completed its tick. After `timeoutMs`, the run has failed even if it returns.
+     * Aborts when this node must give up the run, after `timeoutMs`, and after `cancel()`. If you stop early, throw. A method that
+     * returns also counts as stopped early if it may have noticed the abort, so its tick can be repeated although it has done all its work.
+     * After `timeoutMs`, the run has failed even if it returns. A cancelled run is never repeated.
      */
     readonly signal: AbortSignal,
     schedule?: { readonly name: string; readonly data: Data },
