@@ -4,10 +4,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 
 const UNPUBLISHED = /not\s+published\s+yet|not\s+on\s+npm\s+yet|published\s+on\s+npm\s+yet/;
 
-/** A guide that takes one of our packages from git, and then installs what that package works with. */
-const GUIDE_INSTALLATION: [RegExp, string] = [
-  /The packages are not published yet, so take `(\S+)`[^]*?```sh\nnpm install /,
-  '```sh\nnpm install $1 ',
+/** The guide of an adapter installs it from git, and then its peers. One command for both replaces that. */
+const ADAPTER: [RegExp, string] = [
+  /`(@nest-cluster\/[\w-]+)` is not published yet\.[^`]*```sh\nnpm install --allow-git=root .*\n(npm install(?: --save-dev)?)/,
+  '```sh\n$2 $1',
 ];
 
 const EDITS: Record<string, [RegExp, string][]> = {
@@ -17,8 +17,8 @@ const EDITS: Record<string, [RegExp, string][]> = {
     [/ --skip-install/, ''],
   ],
   'CHANGELOG.md': [[/ None is published on npm yet\./, '']],
-  'docs/guides/health.md': [GUIDE_INSTALLATION],
-  'docs/guides/transactions.md': [GUIDE_INSTALLATION],
+  'docs/guides/health.md': [ADAPTER],
+  'docs/guides/transactions.md': [ADAPTER],
   'apps/examples/README.md': [
     [/# the packages are not published yet/, '# the examples use the packages of this checkout'],
   ],
