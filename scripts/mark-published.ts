@@ -43,6 +43,12 @@ const EDITS: Record<string, [RegExp, string][]> = {
     [/(?<=^npx nest add \S+) --skip-install/m, ''],
     [/ A `Dockerfile` of your own must copy `vendor` before it installs\./, ''],
   ],
+  'docs/guides/cache.md': [ADAPTER],
+  'docs/guides/microservices.md': [ADAPTER],
+  'docs/guides/sessions.md': [ADAPTER],
+  'docs/guides/testing.md': [ADAPTER],
+  'docs/guides/throttler.md': [ADAPTER],
+  'docs/guides/websockets.md': [ADAPTER, ADAPTER],
   'libs/core/README.md': [
     [/The package is not published yet\.[^]*?and run:/, 'In your application, run:'],
     [/ --skip-install/, ''],

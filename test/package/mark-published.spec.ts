@@ -43,6 +43,15 @@ it('lets the pages install from npm, and changes nothing in a further run', () =
   expect(PAGES.map(readCopy)).toEqual(before);
 });
 
+it.each([
+  ['cache', 'npm install @nest-cluster/cache @nestjs/cache-manager cache-manager'],
+  ['testing', 'npm install --save-dev @nest-cluster/testing @nestjs/testing'],
+  ['websockets', 'npm install @nest-cluster/graphql graphql-subscriptions@3'],
+])('lets the guide "%s" install its packages with one command', (guide, command) => {
+  runScript();
+  expect(readCopy(`docs/guides/${guide}.md`)).toContain(`\n\n\`\`\`sh\n${command}\n\`\`\`\n`);
+});
+
 it('changes no page if one of them has other words', () => {
   writeFileSync(join(copy, 'docs/start/getting-started.md'), 'This is not published yet.\n');
   const before = PAGES.map(readCopy);
