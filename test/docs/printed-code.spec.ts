@@ -15,10 +15,10 @@ it.each([
   ['guides/websockets', 'socket-io-example.ts'],
   ['guides/websockets', 'graphql-example.ts'],
   ['guides/scaling', 'workers-example.ts'],
-  ['patterns/lifecycle', '../application/one-process/src/main.ts'],
-  ['patterns/one-connection', '../application/one-process/src/bot-connection.ts'],
-  ['guides/messages', '../application/one-process/src/changes.controller.ts'],
-  ['guides/messages', '../application/one-process/src/progress.controller.ts'],
+  ['patterns/lifecycle', '../package/application/one-process/src/main.ts'],
+  ['patterns/one-connection', '../package/application/one-process/src/bot-connection.ts'],
+  ['guides/messages', '../package/application/one-process/src/changes.controller.ts'],
+  ['guides/messages', '../package/application/one-process/src/progress.controller.ts'],
   ['patterns/request-contexts', 'contexts-example.ts'],
 ])('%s prints %s', (page, file) => {
   const code = readExample(file).replace('./stubs/nestjs-graphql.js', '@nestjs/graphql');

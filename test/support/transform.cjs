@@ -28,6 +28,17 @@ const SETTINGS = createHash('sha1')
   .update(require('@swc/core').version)
   .digest('hex');
 
+/**
+ * Compiled exports are getters, which V8 does not inline. Plain values save a tenth of a simulation's time. A module in an import cycle may
+ * lack some values when it ends, and then keeps its getters.
+ */
+const PLAIN_EXPORTS = `try {
+  const all = Object.entries(exports);
+  if (exports.__esModule && all.every(([, value]) => value !== undefined))
+    module.exports = Object.defineProperty(Object.fromEntries(all), '__esModule', { value: true });
+} catch {}`;
+const HAS_CHANGING_EXPORT = /^export (let|var) /m;
+
 const types = new Map();
 
 /** The "type" in the nearest package.json that has one, like in Node. */
@@ -56,5 +67,11 @@ module.exports = {
   // The key of @swc/jest contains the project, so each project would transform Nest again.
   getCacheKey: (source, file, { instrument }) =>
     createHash('sha1').update(`${SETTINGS} ${file} ${instrument} `).update(source).digest('hex'),
-  process: (source, file, options) => pick(file)?.process(source, file, options) ?? { code: source },
+  process(source, file, options) {
+    const compiled = pick(file)?.process(source, file, options);
+    if (compiled === undefined) return { code: source };
+    // The ES modules of other packages may change an export in ways that the pattern misses.
+    if (pick(file) === esm || HAS_CHANGING_EXPORT.test(source)) return compiled;
+    return { ...compiled, code: `${compiled.code}\n${PLAIN_EXPORTS}` };
+  },
 };

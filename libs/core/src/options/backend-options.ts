@@ -32,7 +32,6 @@ const OF_MESH = new Set([
   'lostMajority',
   'recovery',
   'minority',
-  'rebalanceAfterMs',
   'leadership.provider',
   'store.engine',
   'store.disk',
