@@ -32,7 +32,7 @@ const env = {
   ...process.env,
   // Tests read the messages of npm, which `npm run --silent` turns off for all its children.
   npm_config_loglevel: undefined,
-  PACKED_LIBRARIES: join(workshop.path, 'packed'),
+  SHARED_WORKSHOP: workshop.path,
   PROGRAM_BUNDLES: needsOnlyNode ? undefined : await bundlePrograms(),
 };
 const { status } = spawnSync(

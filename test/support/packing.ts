@@ -23,15 +23,22 @@ export function run(
   }
 }
 
-/** The folder with the tarballs of `npm run pack`, and their build in `source`. All specs of a run share it. */
-export function packedFolder(workshop: string): string {
-  const link = process.env['PACKED_LIBRARIES'] ?? join(workshop, 'packed');
+/** Returns a folder that is filled once for all specs of a run. If Jest was started directly, each spec has its own, in its workshop. */
+export function shareFolder(workshop: string, name: string, fill: (folder: string) => void): string {
+  const link = join(process.env['SHARED_WORKSHOP'] ?? workshop, name);
   if (existsSync(link)) return realpathSync(link);
-  // Another worker may pack at the same time, so a folder gets the shared name only when it is complete.
-  const out = mkdtempSync(`${link}-`);
-  packTarballs({ root: ROOT, copy: join(out, 'source'), out, names: readdirSync(join(ROOT, 'libs')) });
-  if (!existsSync(link)) symlinkSync(out, link, 'junction');
-  return out;
+  // Another worker may fill one at the same time, so a folder gets the shared name only when it is complete.
+  const folder = mkdtempSync(`${link}-`);
+  fill(folder);
+  if (!existsSync(link)) symlinkSync(folder, link, 'junction');
+  return folder;
+}
+
+/** The folder with the tarballs of `npm run pack`, and their build in `source`. */
+export function packedFolder(workshop: string): string {
+  return shareFolder(workshop, 'packed', (out) =>
+    packTarballs({ root: ROOT, copy: join(out, 'source'), out, names: readdirSync(join(ROOT, 'libs')) }),
+  );
 }
 
 /** Copies the tarballs of these packages into the workshop, and returns their paths in the same order. */

@@ -8,12 +8,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DemoCluster } from '../../support/demo-cluster.js';
+import { scaleCampaign } from '../../support/campaign-size.js';
 
 const CONFIG = join(__dirname, '../../support/schemathesis.toml');
 const HOOKS = join(__dirname, '../../support/schemathesis_hooks.py');
 const PACKAGE = 'schemathesis==4.32.5';
 const TOKEN = 'a-token-for-schemathesis';
-const seconds = Number(process.env['SCHEMATHESIS_SECONDS'] ?? 300);
+const seconds = Number(process.env['SCHEMATHESIS_SECONDS'] ?? scaleCampaign(300));
 const seed = process.env['SCHEMATHESIS_SEED'] ?? String(randomInt(2 ** 31));
 
 function run(

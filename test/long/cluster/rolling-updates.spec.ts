@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { freePort } from '../../support/free-port.js';
 import { linesOf } from '../../support/lines.js';
 import { until } from '../../support/until.js';
+import { scaleCampaign } from '../../support/campaign-size.js';
 
-const UPDATES = Number(process.env['ROLLING_UPDATES'] ?? 10);
+const UPDATES = Number(process.env['ROLLING_UPDATES'] ?? scaleCampaign(10));
 const CLIENTS = 6;
 const TICK_MS = 2_000;
 

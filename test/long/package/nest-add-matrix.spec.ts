@@ -10,6 +10,7 @@ import { linesOf } from '../../support/lines.js';
 import { packInto, run } from '../../support/packing.js';
 import { replayImage } from '../../support/replayed-image.js';
 import { until } from '../../support/until.js';
+import { generateApplication } from './generated-application.js';
 
 const NEST = join(__dirname, '../../../node_modules/.bin/nest');
 const ADD = ['add', '@nest-cluster/core', '--skip-install', '--strategy', 'statefulset'];
@@ -38,7 +39,8 @@ beforeAll(() => run(workshop, 'npm', ['install', '--prefix', 'tools', 'pnpm@10']
 
 function createProject(label: string, manager: string, options: readonly string[] = []): string {
   const quiet = ['--skip-git', '--skip-install', '--skip-tests', '--skip-skills', '--no-observe'];
-  run(workshop, NEST, ['new', 'shop', '--directory', label, '-p', manager, ...quiet, ...options], env);
+  if (manager === 'npm') generateApplication(workshop, 12, 'shop', label);
+  else run(workshop, NEST, ['new', 'shop', '--directory', label, '-p', manager, ...quiet, ...options], env);
   const folder = join(workshop, label);
   mkdirSync(join(folder, 'vendor'));
   for (const file of packInto(workshop, ['protocol', 'core', 'disk', 'terminus']))

@@ -9,6 +9,7 @@ import { freePort } from '../../support/free-port.js';
 import { linesOf } from '../../support/lines.js';
 import { packInto, run } from '../../support/packing.js';
 import { until } from '../../support/until.js';
+import { generateApplication } from './generated-application.js';
 
 const MINUTES = 60_000;
 const INSTALL = ['install', '--no-audit', '--no-fund', '--loglevel=error'];
@@ -22,15 +23,14 @@ afterAll(() => rmSync(workshop, { recursive: true, force: true }));
 /** Returns the folder of a new application with these packages of ours and of others. */
 function createApplication(
   name: string,
-  version: string,
+  version: 11 | 12,
   ours: readonly string[],
   others: readonly string[],
 ): string {
   const tarballs = packInto(workshop, ['protocol', 'core', ...ours]);
-  const options = ['-p', 'npm', '--skip-git', ...(version === '11' ? [] : ['--no-observe', '--skip-skills'])];
-  run(workshop, 'npx', ['--yes', `@nestjs/cli@${version}`, 'new', name, ...options]);
-  run(join(workshop, name), 'npm', [...INSTALL, ...others, ...tarballs]);
-  return join(workshop, name);
+  const folder = generateApplication(workshop, version, name);
+  run(folder, 'npm', [...INSTALL, ...others, ...tarballs]);
+  return folder;
 }
 
 async function useLeader(
@@ -51,7 +51,7 @@ async function useLeader(
   }
 }
 
-it.each(['11', '12'])(
+it.each([11, 12] as const)(
   'a new application of Nest %s is a node of a cluster after `nest add`',
   async (version) => {
     const others = ['@nestjs/terminus', '@willsoto/nestjs-prometheus', 'prom-client'];
@@ -72,7 +72,7 @@ it.each(['11', '12'])(
 it(
   'a new application of Nest 11 gets all that a StatefulSet needs, and still runs alone',
   async () => {
-    const shop = createApplication('pods', '11', [], []);
+    const shop = createApplication('pods', 11, [], []);
     packInto(workshop, ['protocol', 'core', 'disk', 'terminus', 'management']);
     const main = join(shop, 'src/main.ts');
     writeFileSync(
@@ -105,7 +105,7 @@ describePostgres('an application with a client of PostgreSQL', () => {
   it(
     'gets that engine, if nobody answers the question',
     async () => {
-      const shop = createApplication('guest', '11', ['postgres'], ['pg']);
+      const shop = createApplication('guest', 11, ['postgres'], ['pg']);
       run(shop, 'npx', ADD);
       const read = (path: string): string => readFileSync(join(shop, path), 'utf8');
       expect(read('compose.cluster.yaml')).toContain('CLUSTER_ENGINE: postgres:');

@@ -11,6 +11,7 @@ import { DemoCluster } from '../../support/demo-cluster.js';
 import { packInto, run } from '../../support/packing.js';
 import { until } from '../../support/until.js';
 import { HEALTH, OWN_TEST, STATUS, TOKEN, withCluster } from './generated-sources.js';
+import { generateApplication } from './generated-application.js';
 
 jest.setTimeout(10 * 60_000);
 
@@ -19,19 +20,7 @@ let tarballs: string[];
 
 /** A generated application with our module. */
 function application(major: 11 | 12): string {
-  const name = `nest${major}`;
-  const folder = join(workshop, name);
-  run(workshop, 'npx', [
-    '-y',
-    `@nestjs/cli@${major}`,
-    'new',
-    name,
-    '-p',
-    'npm',
-    '--skip-git',
-    '--skip-install',
-    ...(major === 11 ? [] : ['--skip-skills']),
-  ]);
+  const folder = generateApplication(workshop, major, `nest${major}`);
   const peers = [`@nestjs/terminus@${major}`, '@willsoto/nestjs-prometheus', 'prom-client'];
   run(folder, 'npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', ...peers, ...tarballs]);
   const file = join(folder, 'src/app.module.ts');

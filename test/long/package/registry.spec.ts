@@ -19,6 +19,7 @@ const ROOT = join(__dirname, '../../..');
 const MINUTES = 60_000;
 const PAYMENTS = `import { Injectable, Module } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, HandlerFailedEvent, OnClusterSchedule, OnHandlerFailed, type ScheduleDecorator } from '@nest-cluster/core';
+import { generateApplication } from './generated-application.js';
 import * as Sentry from '@sentry/node';
 
 Sentry.init({
@@ -158,16 +159,7 @@ it(
     const registry = await startRegistry();
     publishRelease(registry);
 
-    const shop = join(workshop, 'shop');
-    const options = ['-p', 'npm', '--skip-git', '--skip-install', '--skip-skills', '--no-observe'];
-    run(workshop, 'npx', ['--yes', '@nestjs/cli@12', 'new', 'shop', ...options], NPM_SETTINGS);
-    // The application is never linted, and a new release of its linter may need a peer that is not out yet.
-    run(
-      shop,
-      'npm',
-      ['pkg', 'delete', 'devDependencies.oxlint', 'devDependencies.oxlint-tsgolint'],
-      NPM_SETTINGS,
-    );
+    const shop = generateApplication(workshop, 12, 'shop');
     writeFileSync(join(shop, '.npmrc'), `@nest-cluster:registry=${registry}\n`);
     run(shop, 'npm', ['install', 'pg', '@nestjs/terminus', '@sentry/node'], NPM_SETTINGS);
     run(shop, 'npx', ['nest', 'add', '@nest-cluster/core'], NPM_SETTINGS);
