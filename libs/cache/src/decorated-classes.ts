@@ -10,6 +10,7 @@ import {
   hasHiddenRegistry,
   hasPrivateMembers,
   HIDDEN_REGISTRY,
+  isStandIn,
   tablesOf,
 } from '@nest-cluster/core/internal';
 import { isBuiltIn, isPlainInstance } from './built-ins.js';
@@ -46,6 +47,8 @@ function findId(prototype: object, instance: object): string | null {
   if (isPlainInstance(instance)) return null;
   readRegistries();
   const refuse = (reason: string): ClusterError => refuseClass(prototype.constructor, reason);
+  if (isStandIn(prototype.constructor))
+    throw refuse('it has lost its class on the way from another node; cache instanceToPlain(value)');
   const chain: object[] = [];
   for (let link: object | null = prototype; link !== null; link = Reflect.getPrototypeOf(link))
     chain.push(link);

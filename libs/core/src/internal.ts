@@ -111,6 +111,7 @@ export {
   tablesOf,
 } from './host/transformer/registries.js';
 export { hasPrivateMembers } from './messages/declared-classes.js';
+export { isStandIn } from './host/transformer/stand-ins.js';
 export { exportOf } from './host/optional-package.js';
 export { classesOf } from './methods/methods.js';
 export { plainBody, withBuffers, type BodyForm } from './channels/bus/plain-body.js';

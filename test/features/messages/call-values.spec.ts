@@ -3,6 +3,7 @@ import { types } from 'node:util';
 import { ConflictException, Injectable, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { EventEmitter2, EventEmitterModule, OnEvent } from '@nestjs/event-emitter';
+import { ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterBus, LeaderOnly, OnEveryNode } from '@nest-cluster/core';
 import { bundledStorages } from '@nest-cluster/core/internal';
 import { ClusterTestingModule } from '@nest-cluster/testing';
@@ -312,6 +313,52 @@ it('refuses an argument whose masked field would lose its class', async () => {
     return new Account();
   };
   await expect(passOn([declare(), declare()])).rejects.toThrow('would not hide the field iban');
+});
+
+describe('a serializer shows no masked field', () => {
+  const declare = () => {
+    class Account {
+      owner = 'ada';
+      @Transform(() => '****') iban = 'secret';
+      @Expose({ groups: ['admin'] }) notes = 'secret';
+    }
+    return new Account();
+  };
+  async function receive(value: unknown): Promise<unknown[]> {
+    made = value;
+    const result = await cluster.finish(follower().get(Clustered).give());
+    follower().get(EventEmitter2).emit('value', undefined, value);
+    await cluster.advance(50);
+    return [result, got.splice(0).at(-1)?.[1]];
+  }
+
+  it('of a result or an event whose class is lost, although the code reads and copies it', async () => {
+    const [account] = [declare(), declare()];
+    const copies = await receive(account);
+    copies.push(...(await receive(copies[0])));
+    expect(copies.map((copy) => JSON.stringify(instanceToPlain(copy)))).toEqual(
+      Array(4).fill('{"owner":"ada"}'),
+    );
+    expect(copies.map((copy) => ({ ...(copy as object) }))).toEqual(Array(4).fill({ ...account }));
+  });
+
+  it('that toJSON() shows, along each way', async () => {
+    class Customer {
+      @Transform(({ value }) => value.trim()) name = 'ada';
+      @Transform(({ value }) => value.slice(0, 2)) iban = 'DE secret';
+      @Expose({ groups: ['admin'] }) notes = 'secret';
+
+      toJSON() {
+        return { ...this };
+      }
+    }
+    const customer = new Customer();
+    const copies = [...(await receive(customer)), ...(await passOn(customer))];
+    const show = (value: unknown) => [JSON.stringify(instanceToPlain(value)), JSON.stringify(value)];
+    for (const copy of [...copies, ...(await passOn(copies[0]))]) expect(show(copy)).toEqual(show(customer));
+    // A hit would lack the masks.
+    expect(await cluster.finish(new ClusterKeyv(follower().store).set('customer', copies[0]))).toBe(false);
+  });
 });
 
 it('takes an argument whose toJSON() renames an exposed field', async () => {

@@ -15,6 +15,7 @@ function codecHiding(type: Class, field: string): CallCodec {
       _exposeMetadatas: new Map(),
       _transformMetadatas: new Map(),
       _typeMetadatas: new Map(),
+      addTransformMetadata: () => undefined,
       getStrategy: () => 'none',
       getExcludedProperties: () => [field],
       getExposedProperties: () => [],

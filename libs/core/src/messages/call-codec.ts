@@ -9,6 +9,7 @@ import { plainBody } from '../channels/bus/plain-body.js';
 import { isObject } from '../support/unknown-value.js';
 import { classesOf, type Class } from '../methods/methods.js';
 import { DecoratedClasses } from '../host/transformer/decorated-classes.js';
+import { findMasks } from '../host/transformer/stand-ins.js';
 import { describeBuiltIn, restoreBuiltIn, type BuiltIn } from './built-in-values.js';
 import { findDeclaredClass, hasPrivateMembers, listUsableClasses } from './declared-classes.js';
 import { decodeError, encodeError, isData, type Thrown } from './forwarded-errors.js';
@@ -29,6 +30,8 @@ export interface Instance {
   readonly signature?: string;
   /** The fields that only its class would mask, or keep to a group. */
   readonly masked?: readonly string[];
+  /** Pairs of such a field and what the serializer shows for it, if the sender knows that the class is lost. */
+  readonly masks?: Encoded;
   /** The classes by which a parameter may declare it. */
   readonly usable?: readonly string[];
   /** The excluded fields that `toJSON()` has left out. */
@@ -91,7 +94,11 @@ export class CallCodec {
     const error = hasFields && (value instanceof Error || types.isNativeError(value)) ? value : undefined;
     const [own, outer] = [value, given].map((each) => this.decorated.findNearest(each));
     const usable = isArgument && hasFields && value === given ? listUsableClasses(value) : [];
-    if (!own && !outer && !error) return usable.length > 0 ? { usable } : undefined;
+    const masks = [
+      ...(findMasks(value) ??
+        (outer && value !== given ? this.decorated.computeMasks(outer, given, copy) : [])),
+    ].map(([name, shown]) => [name, isData(shown) ? shown : undefined]);
+    if (!own && !outer && !error && masks.length === 0) return usable.length > 0 ? { usable } : undefined;
     const excluded = new Set([own, outer].flatMap((type) => this.decorated.listExcluded(type, copy)));
     // `toJSON()` may have given the fields the names under which the serializer shows them.
     if (outer && value !== given)
@@ -107,6 +114,7 @@ export class CallCodec {
       excluded: [...excluded],
       ...(signature && { signature }),
       ...(masked.length > 0 && { masked }),
+      ...(masks.length > 0 && { masks: this.encode(masks) }),
       ...(usable.length > 0 && { usable }),
       ...(omitted.length > 0 && { omitted: this.encode(Object.fromEntries(omitted)) }),
       ...(error && { error: this.encode({ ...encodeError(error), fields: { name: error.name } }) }),
@@ -114,7 +122,7 @@ export class CallCodec {
   }
 
   private restore(copy: object, instance: Instance, declared: readonly Class[], receiver: Receiver): object {
-    const { className, excluded, masked = [], omitted, builtIn, error } = instance;
+    const { className, excluded, masked = [], masks, omitted, builtIn, error } = instance;
     if (builtIn) return restoreBuiltIn(copy, builtIn);
     const inner: Receiver = { listErrors: () => [...declared, ...receiver.listErrors()] };
     const object = error
@@ -132,7 +140,8 @@ export class CallCodec {
     const type = isNeedless ? undefined : found;
     if (type) Object.setPrototypeOf(object, type.prototype);
     // Another version of the application, or its minifier, may have given this name to a class that hides other fields.
-    const hidden = this.decorated.listExcluded(type && this.decorated.findNearest(object), object);
+    const nearest = type && this.decorated.findNearest(object);
+    const hidden = this.decorated.listExcluded(nearest, object);
     const exposed = excluded.filter((name) => Object.hasOwn(object, name) && !hidden.includes(name));
     const leaked = findValue(type ? exposed : [...exposed, ...masked]);
     if (leaked !== undefined && receiver.refusing) throw refuseField(receiver.refusing, leaked, className);
@@ -140,6 +149,12 @@ export class CallCodec {
     for (const name of exposed) Object.defineProperty(object, name, { enumerable: false });
     for (const [name, value] of Object.entries(omitted ? (this.decode(omitted, inner) as object) : {}))
       Object.defineProperty(object, name, { value, writable: true, configurable: true });
+    const kept = nearest ? this.decorated.outline(nearest).masked : [];
+    const lost = masked.filter((name) => !kept.includes(name) && Object.hasOwn(object, name));
+    // A stand-in does not inherit the `@Exclude()` of a whole class.
+    if (lost.length > 0) lost.push(...hidden);
+    const known = masks ? (this.decode(masks, inner) as [string, unknown][]) : [];
+    this.decorated.maskFields(object, new Map([...lost.map((name) => [name, undefined] as const), ...known]));
     return object;
   }
 

@@ -3,14 +3,13 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { isObject } from '../../support/unknown-value.js';
 import { classesOf, type Class } from '../../methods/methods.js';
 import {
+  CLASS_TO_PLAIN,
   findRegistries,
   hasHiddenRegistry,
   HIDDEN_REGISTRY,
   tablesOf,
   type TransformerRegistry,
 } from './registries.js';
-
-const CLASS_TO_PLAIN = 1;
 
 /** Finding the registries takes long, and a class gets its decorators when it is defined. */
 const registriesByClass = new WeakMap<Class, Registries>();

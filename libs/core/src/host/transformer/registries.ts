@@ -9,13 +9,25 @@ import { hasBundledTransformer } from './hidden-copies.js';
 /** By class, and by the name of a field. A decorator of the class itself has no name. */
 type DecoratedFields = ReadonlyMap<Class, ReadonlyMap<string | undefined, Decorator | readonly Decorator[]>>;
 
+/** The direction in which a serializer transforms. */
+export const CLASS_TO_PLAIN = 1;
+
+type Transform = (given: {
+  readonly value: unknown;
+  readonly key: string;
+  readonly obj: object;
+  readonly type: number;
+  readonly options: object;
+}) => unknown;
+
 export interface Decorator {
   readonly options?: {
     readonly name?: string;
     readonly groups?: readonly string[];
     readonly toClassOnly?: boolean;
+    readonly toPlainOnly?: boolean;
   };
-  readonly transformFn?: unknown;
+  readonly transformFn?: Transform | undefined;
 }
 
 /** `@nestjs/mapped-types` reads it in the same way. */
@@ -24,6 +36,9 @@ export interface TransformerRegistry {
   readonly _exposeMetadatas: DecoratedFields;
   readonly _transformMetadatas: DecoratedFields;
   readonly _typeMetadatas: DecoratedFields;
+  addTransformMetadata(
+    decorator: Decorator & { readonly target: Class; readonly propertyName: string },
+  ): void;
   getStrategy(type: Class): string;
   getExcludedProperties(type: Class, direction: number): string[];
   getExposedProperties(type: Class, direction: number): string[];
