@@ -38,7 +38,7 @@ import { WholeKeys } from './whole-keys.js';
 
 /** Options of a `ClusterKeyv`. */
 export interface ClusterKeyvOptions {
-  /** Start of the keys in the cluster's store. Default `cache:`. */
+  /** Start of the keys in the cluster's store. Default `cache:`. It may be empty only under a Keyv 5 with a namespace. */
   readonly prefix?: string;
   /** Nodes that must hold a write before it resolves. Default `local`, which waits for an engine for at most 500 ms. */
   readonly ack?: StoreWriteOptions['ack'];
@@ -111,6 +111,7 @@ export class ClusterKeyv {
     this.entriesMax = this.limitOf('entriesMax', options.entriesMax, 'count');
     // A mock of the store has no access.
     store.internals?.access.whenStarted(() => {
+      this.checkPrefix();
       this.takeOverSerializer();
       Deletions.of(store).guardWrites();
     });
@@ -170,6 +171,7 @@ export class ClusterKeyv {
 
   /** Resolves with true if this node or the engine had the key. It wins over earlier writes and running loads of all connected nodes. */
   async delete(key: string): Promise<boolean> {
+    this.checkPrefix();
     if (key.endsWith(CLEAR_MARK))
       return this.clearNamespaces([key.slice(0, -CLEAR_MARK.length)]).then(() => true);
     const entry = entryKeyOf(this.prefix, key);
@@ -190,6 +192,7 @@ export class ClusterKeyv {
 
   /** Deletes the keys of the namespace that exist now. While the engine is silent, this node misses them, and deletes them later. */
   async clear(): Promise<void> {
+    this.checkPrefix();
     // Keyv does not say for which namespace it calls. A cache may lose too much, but must not keep what was cleared.
     const isWhole = !this.noteSharing() && this.hasBareKeys && this.prefix !== '';
     await this.clearNamespaces(isWhole ? [undefined] : [this.keys.namespace, ...this.otherNamespaces]);
@@ -233,8 +236,19 @@ export class ClusterKeyv {
   }
 
   private meetKeyv(): void {
-    if (this.hasNewKeyv && this.store.internals) this.takeOverSerializer();
+    if (!this.hasNewKeyv) return;
+    this.checkPrefix();
+    if (this.store.internals) this.takeOverSerializer();
     this.hasNewKeyv = false;
+  }
+
+  /** Nothing would tell the cache from other entries, so it would never be evicted, backups would have it, and `clear()` could delete them. */
+  private checkPrefix(): void {
+    if (this.prefix === '' && this.forms.hasKeyv && !this.keys.namespace)
+      throw new ClusterError(
+        'CLUSTER_OPTIONS_INVALID',
+        "the prefix of ClusterKeyv is empty, and Keyv tells it no namespace. Remove the option, or give a prefix such as 'pages:'",
+      );
   }
 
   private takeOverSerializer(): void {
