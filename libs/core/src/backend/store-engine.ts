@@ -171,8 +171,8 @@ export interface StoreEngineSource {
    */
   connectStore(cluster: string): Promise<StoreEngine> | StoreEngine;
   /**
-   * Optional. Gets the providers of the application before their `onModuleInit`. Resolves with the cause and its remedy if one of them,
-   * such as an ORM, would delete the data of the cluster. The node then does not start.
+   * Optional. Gets the providers of the application before their `onModuleInit`, and also as soon as a MikroORM exists. Resolves with the
+   * cause and its remedy if one of them, such as an ORM, would delete the data of the cluster. The node then does not start.
    */
   explainConflict?(
     cluster: string,

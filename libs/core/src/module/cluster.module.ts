@@ -13,7 +13,7 @@ import { ClusterError } from '@nest-cluster/protocol';
 import { runtimeOf } from '../support/runtime.js';
 import type { ClusterModuleOptions, ClusterOptions, StrategySource } from '../options/cluster-options.js';
 import { ApplicationParts } from './application-parts.js';
-import { ConflictCheck } from './conflict-check.js';
+import { ConflictCheck, ORM_CHECK } from './conflict-check.js';
 import { Milestones } from './milestones.js';
 import { ShortProcess } from './short-process.js';
 import { ClusterRuntime } from './cluster-runtime.js';
@@ -187,6 +187,7 @@ function clusterModule(
       ClusterRuntime,
       HookOrder,
       ConflictCheck,
+      ORM_CHECK,
       ...PARTS.flatMap(([own, part, behind]) => [
         { provide: own, useClass: behind ?? part },
         behind ? part : { provide: part, useExisting: own },

@@ -1,7 +1,9 @@
 /** Refuses an application with a provider that would delete the data of the cluster in its engine, such as an ORM (N19). */
-import { Inject, Injectable } from '@nestjs/common';
+import { Inject, Injectable, type FactoryProvider } from '@nestjs/common';
 import { DiscoveryService } from '@nestjs/core';
 import { ClusterError } from '@nest-cluster/protocol';
+import { listPendingOrms } from '../host/orm-providers.js';
+import { inCleanContext } from '../support/clean-context.js';
 import type { Runtime } from '../support/runtime.js';
 import { isObject } from '../support/unknown-value.js';
 import { askAtStart } from '../node/ask-at-start.js';
@@ -20,6 +22,15 @@ export class ConflictCheck {
     @Inject(RESOLVED_OPTIONS) private readonly options: ResolvedOptions,
   ) {
     node.register('conflicts', { check: () => this.checkProviders() });
+  }
+
+  /** Runs before `main.ts` gets the application, and may update the schema. Other providers may be missing yet, so the hooks ask again. */
+  async checkOrms(): Promise<void> {
+    const pending = listPendingOrms(this.discovery.getProviders());
+    if (pending.length === 0) return;
+    await Promise.all(pending);
+    await this.checkProviders();
+    this.checking = undefined;
   }
 
   /** Runs before the hooks of the application, in which an ORM may update its schema. The join asks again if no answer has come. */
@@ -41,3 +52,10 @@ export class ConflictCheck {
     return this.discovery.getProviders().flatMap(({ instance }) => (isObject(instance) ? [instance] : []));
   }
 }
+
+/** Nothing may inject it, because an ORM could then wait for itself. */
+export const ORM_CHECK: FactoryProvider = {
+  provide: Symbol('the check of ORMs'),
+  inject: [ConflictCheck],
+  useFactory: (check: ConflictCheck) => inCleanContext(() => check.checkOrms()),
+};
