@@ -11,6 +11,8 @@ import {
   ClusterLocks,
   ClusterModule,
   ClusterStore,
+  LEADER,
+  OnClusterMessage,
 } from '@nest-cluster/core';
 import { ClusterManagementModule } from '@nest-cluster/management';
 import { ClusterMetricsModule } from '@nest-cluster/prometheus';
@@ -62,5 +64,25 @@ it('an application with fake timers starts and closes, as docs/guides/testing.md
     await expect(app.close()).resolves.toBeUndefined();
   } finally {
     jest.useRealTimers();
+  }
+});
+
+it('a request to the leader is answered beside an automatic mock of ClusterLeadership', async () => {
+  class Prices {
+    @OnClusterMessage('price')
+    answer(): number {
+      return 7;
+    }
+  }
+  const mock = new Proxy({}, { get: (_mock, key) => (key === 'then' ? undefined : jest.fn()) });
+  const module = await Test.createTestingModule({ imports: [App], providers: [Prices] })
+    .overrideProvider(ClusterLeadership)
+    .useValue(mock)
+    .compile();
+  const app = await module.createNestApplication({ logger: false }).init();
+  try {
+    expect(await app.get(ClusterBus).request(LEADER, 'price', undefined, { timeoutMs: 3_000 })).toBe(7);
+  } finally {
+    await app.close();
   }
 });

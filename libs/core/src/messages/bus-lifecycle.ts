@@ -15,7 +15,7 @@ import { topicHandler } from './topic-handler.js';
 import { waitForOpen, STREAM_SHARE } from '../node/open-work.js';
 import { forward } from './forwarded-calls.js';
 import { findLead, namerOf, type Elected } from '../leadership/leader-only.rules.js';
-import type { NodeLeadership } from '../leadership/node-leadership.js';
+import { NodeLeadership } from '../leadership/node-leadership.js';
 import { ApplicationFilters } from '../host/application-filters.js';
 
 /** Longest wait for peers to confirm that this node leaves, and for the last answers, in milliseconds. */
@@ -34,8 +34,10 @@ export class BusLifecycle {
   ) {
     const { gate, events, runtime, observed } = bus.internals;
     const leadership: Elected = unwrapLeadership(offered);
+    // A mock of a test has no terms, and the sender has asked the real leader.
+    const answering = leadership instanceof NodeLeadership ? leadership : bus.internals.leadership;
     explorer.register('message', (subscription, label, handle) => {
-      const handler = topicHandler(subscription, leadership, label, gate.guard(handle), events);
+      const handler = topicHandler(subscription, answering, label, gate.guard(handle), events);
       return addUntilServersClose(bus, handler);
     });
     explorer.inspect({ instance: (instance) => RUNNING_BUSES.own(bus, instance) });
