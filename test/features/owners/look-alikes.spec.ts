@@ -1,4 +1,5 @@
 /** Two leader-only methods with one name are two jobs, unless a deploy may have made one of the other (L24). */
+import { resolve } from 'node:path';
 import { Injectable, type Provider } from '@nestjs/common';
 import { Cron, ScheduleModule } from '@nestjs/schedule';
 import { LeaderOnly, OnStoreWritten, StoreWrittenEvent } from '@nest-cluster/core';
@@ -71,6 +72,11 @@ async function restart(name: string): Promise<void> {
   await cluster.node(name).start();
 }
 
+async function restartFrom(script: string, name: string): Promise<void> {
+  const argv = jest.replaceProperty(process, 'argv', [process.execPath, resolve(script)]);
+  await restart(name).finally(() => argv.restore());
+}
+
 async function listRunning(ms: number): Promise<string[]> {
   seen = [];
   await cluster.advance(ms);
@@ -112,6 +118,20 @@ it('one waits if nothing tells them from a rename, and its node names both metho
   );
 });
 
+it.each([
+  ['dist/apps/worker/main.js', ['Dunning', 'Purge']],
+  ['dist/apps/api/main', ['Purge']],
+])(
+  'under one base name, a node that starts from %s beside dist/apps/api/main.js leads to %j',
+  async (script, running) => {
+    await start({ 'shop@a': [createTimer('Purge')], 'shop@w': [createTimer('Dunning')] });
+    await restartFrom('dist/apps/api/main.js', 'shop@a');
+    await restartFrom(script, 'shop@w');
+    await letFirstLead();
+    expect(await listRunning(11 * MINUTE)).toEqual(running);
+  },
+);
+
 it('both run once the workers have got a base name of their own', async () => {
   const [purge, dunning] = [createTimer('Purge'), createTimer('Dunning')];
   await start({ 'shop@a': [purge], 'shop@w': [dunning], 'worker@w': [dunning] });
@@ -138,6 +158,18 @@ checkRule(
     ),
   },
 );
+
+it('a method that both kinds had does not run beside its new name if the API has only just met the old workers', async () => {
+  const shared = createTimer('Purge');
+  const code = { 'api@a': [shared, Tokens], 'worker@w': [shared] };
+  await start(code);
+  await restart('api@a');
+  await cluster.advance(500);
+  code['worker@w'] = [createTimer('CleanUp')];
+  await restart('worker@w');
+  await letFirstLead();
+  expect(await listRunning(2 * MINUTE)).toEqual(['Purge']);
+});
 
 it('a renamed method does not run beside its predecessor if each process has a name of its own', async () => {
   const [purge, cleanUp] = [createTimer('Purge'), createTimer('CleanUp')];

@@ -17,6 +17,7 @@ import { attempt } from '../node/attempt.js';
 import { LocalNode } from '../node/local-node.js';
 import { RUNTIME, RESOLVED_OPTIONS } from '../node/tokens.js';
 import { isNestTimer } from '../host/handler-metadata.js';
+import { applicationScript } from '../options/application-name.js';
 import { kindOfProcess, readBaseName } from '../options/node-address.js';
 import type { ResolvedOptions } from '../options/resolve-options.js';
 
@@ -28,7 +29,7 @@ const ELECTION = 'election:';
 const DEPUTY = 'deputy:';
 /** That method has kept failing there. */
 const FAILED = 'failed:';
-/** The `CLUSTER_NODE_BASENAME` or the package name of a node with methods. */
+/** The `CLUSTER_NODE_BASENAME` or the package name of a node with methods, and a hash of its script. */
 const BASE = 'base:';
 /** A method, and a hash of its times. */
 const TIMES = 'times:';
@@ -45,7 +46,7 @@ export interface Offerer {
   readonly metAt: number;
   /** False until the turn has ended in which its first entries arrived. */
   isCopied: boolean;
-  /** Its base name. Undefined for a node without methods, and for one of 0.9.0. */
+  /** Its base name and its script, because an API and a worker often share a package. Undefined for a node without methods, and for one of 0.9.0. */
   kind?: string;
   readonly keys: Set<string>;
 }
@@ -79,11 +80,13 @@ export class LeaderOffers {
       written: ({ node, key }) => {
         const offerer = this.byNode.get(node.incarnation) ?? this.meet(node);
         offerer.keys.add(key);
-        if (key.startsWith(BASE)) offerer.kind = kindOfProcess(node.name, key.slice(BASE.length));
+        if (key.startsWith(BASE)) offerer.kind = kindOfKey(node.name, key);
         if (key.startsWith(BASE) || key.startsWith(METHOD)) this.noteSharersLater();
         this.changes.next();
       },
       deleted: ({ node: { incarnation }, key }) => {
+        // The node that goes may be the last one of its kind with a shared method.
+        if (this.settling && key.startsWith(METHOD)) this.noteSharers();
         const keys = this.byNode.get(incarnation)?.keys;
         if (keys?.delete(key) === true && keys.size === 0) this.byNode.delete(incarnation);
         if (key.startsWith(ELECTION)) this.withdrawals.next(key.slice(ELECTION.length));
@@ -152,7 +155,8 @@ export class LeaderOffers {
 
   /** `times`: the expression or the interval of a timer or a job. */
   offerMethod(label: string, election: string | undefined, times?: string): void {
-    if (this.methods.size === 0) this.offer(BASE + readBaseName(this.options.fallbackName));
+    if (this.methods.size === 0)
+      this.offer(`${BASE}${readBaseName(this.options.fallbackName)}\n${hashText(applicationScript())}`);
     if (times !== undefined && election === undefined) this.offer(`${TIMES}${label}\n${hashText(times)}`);
     const key = `${METHOD}${label}${suffixOf(election)}`;
     this.methods.getOrInsert(election, new Set()).add(key);
@@ -304,6 +308,11 @@ function listDetails(offerer: Offerer | undefined, type: string, label: string):
   return [...(offerer?.keys ?? [])].flatMap((key) =>
     key.startsWith(prefix) ? key.slice(prefix.length) : [],
   );
+}
+
+function kindOfKey(name: string, key: string): string {
+  const [base = '', script] = key.slice(BASE.length).split('\n');
+  return `${kindOfProcess(name, base)} ${script}`;
 }
 
 function methodOfKey(key: string): OfferedMethod {

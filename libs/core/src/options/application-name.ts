@@ -1,6 +1,6 @@
 /** Finds the name of the application that this process runs: the name in the nearest `package.json`. */
 import { readFileSync } from 'node:fs';
-import { dirname, join, sep } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import type { Environment } from '../backend/cluster-strategy.js';
 import { isObject } from '../support/unknown-value.js';
 
@@ -13,6 +13,7 @@ export interface ProcessPlace {
 interface NamedPackage {
   readonly name: string;
   readonly version?: unknown;
+  readonly folder: string;
 }
 
 function thisProcess(): ProcessPlace {
@@ -31,6 +32,15 @@ export function applicationName(place: ProcessPlace = thisProcess()): string | u
 export function applicationVersion(place: ProcessPlace = thisProcess()): string | undefined {
   const version = applicationPackage(place)?.version;
   return typeof version === 'string' ? version : undefined;
+}
+
+/** The path of the script within its package, which a deploy keeps. Empty if an installed script runs the application. */
+export function applicationScript(place: ProcessPlace = thisProcess()): string {
+  const { script } = place;
+  if (script === undefined || isInstalled(script)) return '';
+  const folder = nearestPackage(dirname(script))?.folder ?? dirname(script);
+  // Node also finds a script without its extension.
+  return relative(folder, script).replace(/\.[cm]?[jt]s$/u, '');
 }
 
 function applicationPackage({ script, folder }: ProcessPlace): NamedPackage | undefined {
@@ -56,7 +66,7 @@ function nearestPackage(from: string): NamedPackage | undefined {
     try {
       const found: unknown = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
       if (isObject(found) && 'name' in found && typeof found.name === 'string')
-        return { ...found, name: found.name };
+        return { ...found, name: found.name, folder };
     } catch {
       // Not here: try the parent directory.
     }

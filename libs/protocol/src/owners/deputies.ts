@@ -54,11 +54,11 @@ export interface DeputyView {
 export interface DeclaredMethod {
   /** Such as `Billing.closeDay()`. */
   readonly label: string;
-  /** The base name of the node, if that is known. */
+  /** Stands for the base name and the script of the node, if those are known. */
   readonly kind: string | undefined;
   /** Stands for the times of a timer or a job, if they are known. */
   readonly times: string | undefined;
-  /** The other base names whose nodes have all had this method too. */
+  /** The other kinds whose nodes have all had this method too. */
   readonly sharers: readonly string[];
 }
 
