@@ -4,7 +4,7 @@ import { LeaderOnly, OnElectionAcquired, OnNodeUp } from '@nest-cluster/core';
 import { fakeLeadership } from '@nest-cluster/testing';
 import { checkRule, outcomeOf, replaceMethod } from '../store/rules.fixture.js';
 import { Accounts, BACKENDS, listNames, startWorld, world } from './accounts.fixture.js';
-import { unwrapLeadership } from '@nest-cluster/core/internal';
+import { RUNTIME, type Runtime, unwrapLeadership } from '@nest-cluster/core/internal';
 
 const ONE = 'account:1';
 
@@ -13,6 +13,19 @@ class Watcher {
   @OnElectionAcquired()
   watch(): void {}
 }
+
+const listDrops = (): string[] => world.log.filter((line) => line.includes(`no longer leads ${ONE}`));
+
+it('an owner tells the log that a blocked event loop has cost its connection', async () => {
+  const cluster = await startWorld('mesh');
+  await world.open([ONE]);
+  // The clock goes on while no timer runs.
+  const runtime = cluster.node(world.ownerOf(ONE) ?? '').get<Runtime>(RUNTIME);
+  const { mono } = runtime;
+  Object.assign(runtime, { mono: () => mono() + 10_000 });
+  await cluster.advance(5_000);
+  expect(listDrops()[0]).toMatch(/event loop was blocked.* ms or more\. .*raise CLUSTER_LEASE_MS/);
+});
 
 describe.each(BACKENDS)('open elections on the backend %s', (backend) => {
   it('last through a restart of all nodes and through clear(), and closed ones stay closed (L20)', async () => {
@@ -23,6 +36,20 @@ describe.each(BACKENDS)('open elections on the backend %s', (backend) => {
     await cluster.restart();
     await cluster.advance(20_000);
     expect([...world.held].map(({ election }) => election).sort()).toEqual(listNames(5));
+  });
+
+  it('tell the log why an owner that is cut off has dropped its connection, and what helps', async () => {
+    const cluster = await startWorld(backend);
+    await world.open([ONE]);
+    const owner = world.ownerOf(ONE) ?? '';
+    cluster.split(
+      [owner],
+      ['a', 'b', 'c'].filter((name) => name !== owner),
+    );
+    await cluster.advance(20_000);
+    expect(listDrops()).toEqual([
+      expect.stringMatching(/(answer late|not answered)\. .*raise CLUSTER_LEASE_MS/),
+    ]);
   });
 
   it('follow the order of calls that are not awaited', async () => {

@@ -121,7 +121,11 @@ export class NamedLeadership extends NodeLeadership {
   }
 
   protected override reportLost(token: number, reason: LossReason, cause: string, call?: ListenerCall): void {
-    this.logger.log(`this node no longer leads ${this.election} (token ${token}): ${cause}`);
+    const text = `this node no longer leads ${this.election} (token ${token}): ${cause}`;
+    // The owner of an id drops a connection, which its users notice.
+    if ((reason === 'expired' || reason === 'providerFailed') && this.openingId !== undefined)
+      this.logger.warn(`${text}. To outlast such a delay, raise CLUSTER_LEASE_MS, or leaseMs of the engine`);
+    else this.logger.log(text);
     this.events.emit(new ElectionLostEvent(this.election, token, reason, this.runtime.wall()), call);
   }
 

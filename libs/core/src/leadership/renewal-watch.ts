@@ -12,6 +12,8 @@ const CHECK_MAX_MS = 60_000;
 
 export class RenewalWatch {
   private timer: Cancel | undefined;
+  private dueAt = Infinity;
+  private lateMs = 0;
 
   constructor(private readonly runtime: Runtime) {}
 
@@ -19,16 +21,25 @@ export class RenewalWatch {
   watch(leftMs: () => number, seen: (isOverdue: boolean) => void): void {
     this.stop();
     let longest = 0;
+    [this.dueAt, this.lateMs] = [Infinity, 0];
     const check = () => {
+      this.lateMs = this.measureBlock();
       const left = leftMs();
       longest = Math.max(longest, left);
       const margin = longest * MARGIN;
       const isOverdue = left <= margin;
       seen(isOverdue);
-      const wait = isOverdue ? margin / 2 : left - margin;
-      this.timer = this.runtime.background(Math.min(Math.max(wait, CHECK_MIN_MS), CHECK_MAX_MS), check);
+      if (!isOverdue) this.lateMs = 0;
+      const wait = Math.min(Math.max(isOverdue ? margin / 2 : left - margin, CHECK_MIN_MS), CHECK_MAX_MS);
+      this.dueAt = this.runtime.mono() + wait;
+      this.timer = this.runtime.background(wait, check);
     };
     check();
+  }
+
+  /** By how many milliseconds a check has been late since the last timely renewal. */
+  measureBlock(): number {
+    return Math.max(this.lateMs, this.runtime.mono() - this.dueAt);
   }
 
   stop(): void {

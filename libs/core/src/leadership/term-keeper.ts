@@ -310,7 +310,13 @@ export abstract class TermKeeper {
       term,
       {
         acquired: (signal, call) => this.reportAcquired(token, signal, call),
-        lost: (reason, call) => this.reportLost(token, reason, describeEnd(reason, term.whyEnded), call),
+        lost: (reason, call) =>
+          this.reportLost(
+            token,
+            reason,
+            describeEnd(reason, term.whyEnded, this.renewals.measureBlock()),
+            call,
+          ),
         isShuttingDown: () => this.candidacy.isEnding,
       },
       this.runtime,
