@@ -1,7 +1,8 @@
 /** The calls that the application makes of a leader-only method with a timer (L14). */
+import { AsyncResource } from 'node:async_hooks';
 import { Inject, Injectable, type OnApplicationBootstrap, type Provider } from '@nestjs/common';
 import { EventEmitter2, EventEmitterModule, OnEvent } from '@nestjs/event-emitter';
-import { Cron, Interval, SchedulerRegistry } from '@nestjs/schedule';
+import { Cron, Interval, SchedulerRegistry, Timeout } from '@nestjs/schedule';
 import {
   ClusterBus,
   ClusterEvents,
@@ -179,6 +180,86 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     await leader.stop();
     await cluster.advance(10_000);
     expect(runs).toBe(1);
+  });
+
+  it('a listener gives one run for the end of the leader, however slow it is on the next one', async () => {
+    let slow: Reports | undefined;
+    class Listener extends Caller {
+      @OnNodeDown()
+      async repair(): Promise<void> {
+        if (this.reports === slow) await stage.sleep(20_000);
+        await this.reports.send();
+      }
+    }
+    const { cluster, leader, follower } = await start(Listener);
+    const other = stage.followers[1]!;
+    slow = follower.get(Reports);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(true);
+    await cluster.advance(1_000);
+    await leader.stop();
+    await cluster.advance(1_000);
+    unwrapLeadership(follower.leadership).standBack(false);
+    await cluster.advance(30_000);
+    expect(runs).toBe(1);
+    await leader.start();
+    await cluster.advance(5_000);
+    await other.stop();
+    await cluster.advance(30_000);
+    expect(runs).toBe(2);
+  });
+
+  describe('a consumer', () => {
+    class Consumer extends Caller {
+      /** Like the callback of a socket, it keeps the context in which it was opened. */
+      consume: (() => Promise<void>) | undefined;
+
+      protected connect(): void {
+        this.consume ??= AsyncResource.bind(() => this.reports.send());
+      }
+    }
+    class Plain extends Consumer {
+      @Timeout(1_000)
+      async begin(): Promise<void> {
+        await stage.sleep(100);
+        this.connect();
+      }
+    }
+    class OfLeader extends Consumer {
+      @Timeout(1_000)
+      @LeaderOnly()
+      begin(): void {
+        this.connect();
+      }
+    }
+    class Guarded extends Consumer {
+      @Interval(1_000)
+      check(): void {
+        this.begin();
+      }
+
+      @LeaderOnly({ otherwise: 'skip' })
+      begin(): void {
+        this.connect();
+      }
+    }
+
+    it.each([
+      ['a @Timeout()', Plain],
+      ['a leader-only @Timeout()', OfLeader],
+      ['the leader work of an @Interval()', Guarded],
+    ])('that %s has started gets a run for each call on a follower, and waits for it', async (_by, type) => {
+      const { cluster, leader } = await start(type);
+      await cluster.advance(2_000);
+      unwrapLeadership(leader.leadership).standBack(true);
+      await cluster.eventually('another node leads', () => (cluster.leader ?? leader) !== leader);
+      await cluster.advance(1_000);
+      let ended = 0;
+      work = () => stage.sleep(1_000).then(() => ended++);
+      for (const expected of [1, 2]) {
+        await cluster.finish(leader.get<Consumer>(type).consume!());
+        expect([runs, ended]).toEqual([expected, expected]);
+      }
+    });
   });
 
   it.each([0, 30_000])('a timer under a lock with a waitMs of %i gives one run', async (waitMs) => {

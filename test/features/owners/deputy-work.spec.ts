@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { Inject, Injectable, type Provider } from '@nestjs/common';
 import { EventEmitter2, EventEmitterModule, OnEvent } from '@nestjs/event-emitter';
+import { Cron, ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import {
   Cluster,
   ClusterCron,
@@ -17,6 +18,7 @@ import {
 } from '@nest-cluster/core';
 import { RUNTIME, type Runtime, unwrapLeadership } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, type TestNode } from '@nest-cluster/testing';
+import { followRealTime, followVirtualTime } from '../../support/global-timers.js';
 import { checkRule, replaceMethod } from '../store/rules.fixture.js';
 
 const APIS = ['api@a1', 'api@a2', 'api@a3'];
@@ -27,7 +29,7 @@ let seen: string[] = [];
 let isBroken = false;
 /** The nodes whose consumer is on. */
 const consuming = new Set<string>();
-afterEach(() => cluster.close());
+afterEach(() => cluster.close().finally(followRealTime));
 
 @Injectable()
 class Work {
@@ -72,7 +74,7 @@ async function start(worker: Provider[], api: Provider[] = [Tokens]): Promise<vo
     backend: 'engine',
     nodes: [...APIS, ...WORKERS],
     module: (node, name) => ({
-      imports: [node, EventEmitterModule.forRoot()],
+      imports: [node, EventEmitterModule.forRoot(), ScheduleModule.forRoot()],
       providers: APIS.includes(name) ? api : worker,
     }),
   });
@@ -408,6 +410,45 @@ it('an event that the work of a deputy emits for all nodes runs a leader-only li
     'mail api@a1',
     'print api@a1',
   ]);
+});
+
+it('a tick of all nodes runs a method of the leader once, although the work of a deputy has restarted that timer', async () => {
+  @Injectable()
+  class Ledger extends Work {
+    @LeaderOnly({ otherwise: 'skip' })
+    book(): void {
+      seen.push(this.name);
+    }
+  }
+
+  const timers: Provider = {
+    provide: 'timers',
+    inject: [RUNTIME],
+    useFactory: (runtime: Runtime) => followVirtualTime(runtime),
+  };
+  @Injectable()
+  class Clock {
+    constructor(private readonly ledger: Ledger) {}
+
+    @Cron('*/10 * * * * *', { name: 'clock' })
+    tick(): void {
+      this.ledger.book();
+    }
+  }
+  @Injectable()
+  class Winder {
+    constructor(private readonly registry: SchedulerRegistry) {}
+
+    @OnLeadershipAcquired()
+    async wind(): Promise<void> {
+      await this.registry.getCronJob('clock').stop();
+      this.registry.getCronJob('clock').start();
+    }
+  }
+  await start([timers, Ledger, Clock, Winder], [timers, Ledger, Clock, Tokens]);
+  seen = [];
+  await cluster.advance(10_000);
+  expect(seen).toEqual(['api@a1']);
 });
 
 it('a listener whose class is renamed in a deploy gets none of the events that the last deputy has handled', async () => {

@@ -176,8 +176,15 @@ export class NestScheduler {
 function markMethod(instance: object, key: string): Callback | undefined {
   const method = peekProperty(instance, key);
   if (typeof method !== 'function' || (kindOf(method) ?? 'cron') === 'cron') return undefined;
-  const marked: Callback = (...args) =>
-    runFrom({ kind: 'decorated' }, () => Reflect.apply(method, instance, args));
+  const marked: Callback = async (...args) => {
+    // A `@Timeout()` often starts a consumer. What outlives the tick of an interval is usually the rest of that tick.
+    const run = kindOf(method) === 'timeout' ? { isEnded: false } : undefined;
+    try {
+      return await runFrom({ kind: 'decorated', run }, (): unknown => Reflect.apply(method, instance, args));
+    } finally {
+      if (run) run.isEnded = true;
+    }
+  };
   copyIdentity(method, marked);
   return marked;
 }

@@ -2,6 +2,7 @@
 import { inCleanContext } from '../support/clean-context.js';
 import { pause, type Runtime } from '../support/runtime.js';
 import { endOf } from '../methods/application-call.js';
+import { countFirings, currentFiring } from '../methods/call-origin.js';
 import type { ClusterMessage } from '../messages/cluster-message.js';
 import { encodeError, type Thrown } from '../messages/forwarded-errors.js';
 import { mayWork } from '../leadership/leader-only.rules.js';
@@ -62,7 +63,8 @@ export class RunAnswers {
   /** This node leads, and is about to run a call of its own. Returns false if another replica has made that call. */
   admitOwnCall(cause: Cause | undefined): boolean {
     this.calledAt = this.parts.runtime.mono();
-    if (cause?.type === 'source') this.repeated.noteRun(cause.source, cause.token);
+    if (cause?.type === 'source')
+      return this.repeated.admitOwnCall(cause.source, cause.token, currentFiring());
     return cause?.type !== 'start' || this.admitStart(cause);
   }
 
@@ -73,7 +75,7 @@ export class RunAnswers {
     const election = this.findElection();
     if (!body || body.cause?.type === 'former') return this.answerFormer(election);
     const { fires, hasCaller, cause } = body;
-    const isOwn = from === self;
+    const [isOwn, lastFiring] = [from === self, countFirings()];
     const isOfTerm = (): boolean => cause?.type === 'source' && cause.token === election.token;
     if (cause?.type === 'source' && !isOwn && !isOfTerm()) await this.repeated.awaitOwnCall();
     // The hooks of this node may still make the same call (N10).
@@ -81,7 +83,7 @@ export class RunAnswers {
     const { call, fire = call } = this.timed;
     const attempt = election.serve(async (_signal, token) => {
       if (cause?.type === 'start' && !this.admitStart(cause)) return;
-      if (cause?.type === 'source' && !this.admitSource(cause, token, isOwn)) return;
+      if (cause?.type === 'source' && !this.admitSource(cause, token, isOwn, lastFiring)) return;
       await endOf(fires ? fire() : call());
     });
     if (!attempt.isDone) return { type: 'refused' };
@@ -98,13 +100,15 @@ export class RunAnswers {
     { source, token: knownToken, ageMs }: Extract<Cause, { type: 'source' }>,
     token: number,
     isOwn: boolean,
+    lastFiring: number,
   ): boolean {
     const { hasSource, runtime } = this.parts;
     const isRepeated =
       knownToken === token
         ? !isOwn && hasSource(source, runtime.mono() - ageMs)
         : this.repeated.hasRun(source, token);
-    if (!isRepeated) this.repeated.noteRun(source, token);
+    if (isOwn) this.repeated.noteRun(source, token);
+    else if (!isRepeated) this.repeated.noteRun(source, token, knownToken === token ? 0 : lastFiring);
     return !isRepeated;
   }
 

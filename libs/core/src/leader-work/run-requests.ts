@@ -170,7 +170,7 @@ export class RunRequests implements TimerCalls {
     if (this.leadership.holdsWork || (source?.kind === 'decorated' && isLed)) return Promise.resolve();
     // The next leader may be waiting for these hooks or for this work, or may never come.
     const isInHook = !isOpen || (shutdown.hasBegun && state !== 'draining');
-    const hasCaller = hasPromise && !isInHook && !isInsideWork(election);
+    const hasCaller = hasPromise && !isInHook && !(isInsideWork(election) && election.delaysSuccessor);
     const send = (): Promise<void> => inCleanContext(() => this.request(target, { fires, hasCaller, cause }));
     const report = (error: unknown): void => this.report(target.timed, error);
     const shared = source && target.shared.get(nameSource(source));

@@ -141,11 +141,12 @@ export function findCallingDeputy(
   return isNestTimer(method) || isCalledOnEveryNode(method) ? undefined : caller;
 }
 
-/** The leader hears a shared event too, and makes this call itself. The decorators of the listener may have either order. */
+/** The leader has a shared event or a decorated timer too, and makes this call itself. The decorators of a listener may have either order. */
 function isCalledOnEveryNode(method: object): boolean {
   if (hasSubscription(method, 'everyNode') && isSharedEvent()) return true;
   const origin = currentOrigin();
-  return origin?.kind === 'listener' && origin.type === 'everyNode' && origin.within === undefined;
+  if (origin === undefined || origin.within !== undefined) return false;
+  return origin.kind === 'decorated' || (origin.kind === 'listener' && origin.type === 'everyNode');
 }
 
 /** `findLead` for a holder that keeps the result. */

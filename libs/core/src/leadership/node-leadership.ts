@@ -117,6 +117,11 @@ export abstract class NodeLeadership extends TermKeeper {
     return this.unsettled.hasCalledWork;
   }
 
+  /** The next leader may be waiting for work or for a handler of this node. */
+  get delaysSuccessor(): boolean {
+    return this.unsettled.isWorking;
+  }
+
   /** That work is not only that of listeners. */
   get hasOwnWork(): boolean {
     return this.term?.hasOwnWork === true;
@@ -153,7 +158,7 @@ export abstract class NodeLeadership extends TermKeeper {
       piece,
       () =>
         callHeld(
-          () => runAlone(this, () => work((kind === 'run' ? term : piece).signal, piece.token)),
+          () => runAlone(this, () => work((kind === 'run' ? term : piece).signal, piece.token), fence),
           piece,
           again,
           finish,

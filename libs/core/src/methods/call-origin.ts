@@ -19,16 +19,24 @@ type Trigger =
   /** A handler of a message from a node of 0.9.0, which does not say who gets it. */
   | { readonly kind: 'former' };
 
-/** `within` is the election or the lock that has let only this node go on. */
-export type CallOrigin = Trigger & { readonly within?: object };
+/** What a run leaves behind, such as a consumer of a queue, makes calls that the other replicas do not. */
+interface Run {
+  readonly isEnded?: boolean;
+}
+
+/** `within` is the election or the lock that has let only this node go on. The origin ends with its `run`, if it has one. */
+export type CallOrigin = Trigger & { readonly within?: object; readonly run?: Run | undefined };
+
+const LEFT_BEHIND: CallOrigin = { kind: 'single' };
 
 /** Told when the call does leader work in this election. */
 type NoteWork = (election: object) => void;
 
-const storage = new AsyncLocalStorage<CallOrigin>();
+const storage = new AsyncLocalStorage<{ readonly origin: CallOrigin; readonly firing: number }>();
 const sharing = new AsyncLocalStorage<true>();
 const awaiting = new AsyncLocalStorage<true>();
 let isNeeded = false;
+let firings = 0;
 
 /** Until an application asks for origins, its events and messages do not pay for them. */
 export function trackOrigins(): void {
@@ -37,13 +45,23 @@ export function trackOrigins(): void {
 
 /** `act`, and all that it starts, comes from this origin. */
 export function runFrom<Result>(origin: CallOrigin, act: () => Result): Result {
-  return isNeeded ? storage.run(origin, act) : act();
+  return isNeeded ? storage.run({ origin, firing: ++firings }, act) : act();
+}
+
+/** The number of ticks, events and messages that have begun in this process. */
+export function countFirings(): number {
+  return firings;
+}
+
+/** The result of `countFirings` when the origin of the current call began. */
+export function currentFiring(): number {
+  return storage.getStore()?.firing ?? Infinity;
 }
 
 /** The other replicas have the timer or listener too, but this election or lock keeps them from `act`. */
-export function runAlone<Result>(within: object, act: () => Result): Result {
+export function runAlone<Result>(within: object, act: () => Result, run?: Run): Result {
   const origin = currentOrigin();
-  return origin ? storage.run({ ...origin, within }, act) : act();
+  return origin ? storage.run({ origin: { ...origin, within, run }, firing: currentFiring() }, act) : act();
 }
 
 /** `act` delivers an event of the emitter that all nodes get. */
@@ -69,7 +87,7 @@ export function isAwaitedRun(): boolean {
  * listener adds is as old as that, because the other replicas add it too, however much earlier.
  */
 export function dateSetUp(now: number, isStarting: boolean): number {
-  const origin = currentOrigin();
+  const origin = storage.getStore()?.origin;
   if (isStarting) return -Infinity;
   return origin === undefined || origin.kind === 'single' ? now : dateOrigin(origin);
 }
@@ -79,5 +97,6 @@ export function dateOrigin(origin: CallOrigin): number {
 }
 
 export function currentOrigin(): CallOrigin | undefined {
-  return isNeeded ? storage.getStore() : undefined;
+  const origin = isNeeded ? storage.getStore()?.origin : undefined;
+  return origin?.run?.isEnded ? LEFT_BEHIND : origin;
 }
