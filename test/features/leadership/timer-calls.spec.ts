@@ -278,6 +278,26 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     expect(runs).toBe(1);
   });
 
+  it('a timer that gets a lock from acquire() on a follower gives one run, and one more after the release', async () => {
+    const { cluster, leader } = await start();
+    for (const node of [...stage.followers, leader]) {
+      const tick = async (): Promise<void> => {
+        const lock = await node.get(ClusterLocks).acquire('report', { waitMs: 0 });
+        if (lock) await node.get(Reports).send();
+        await stage.sleep(2_000);
+        await lock?.release();
+        await node.get(Reports).send();
+      };
+      node.get(SchedulerRegistry).addTimeout(
+        'locked',
+        setTimeout(() => void tick(), 1_000),
+      );
+      await cluster.advance(300);
+    }
+    await cluster.advance(10_000);
+    expect(runs).toBe(2);
+  });
+
   it('a listener whose call passes the leader of another election gives one run', async () => {
     class Listener extends Caller {
       @OnStoreWritten('order')

@@ -8,7 +8,7 @@ import { checkKey } from '../codecs/store-key.js';
 import { Samples } from '../support/samples.js';
 import type { Durations } from '../support/durations.js';
 import { NODE_RUNTIME, type Cancel, type Runtime } from '../support/runtime.js';
-import { runAlone } from '../methods/call-origin.js';
+import { prepareAlone, runAlone } from '../methods/call-origin.js';
 import type { Cluster } from '../membership/cluster.js';
 import { Decisions } from '../coordination/decisions.js';
 import { watchAbort } from '../coordination/run-waits.js';
@@ -169,11 +169,13 @@ export class ClusterLocks {
    * `CLUSTER_NO_GUARANTEE`, `CLUSTER_NO_LEADER` and `CLUSTER_STOPPED`.
    */
   acquire(key: string | readonly string[], options: WithDurations<LockOptions> = {}): Promise<Lock | null> {
+    const noteAlone = prepareAlone();
     return new Promise((resolve, reject) => {
       // The call lasts until the release, so that a shutdown waits for the holder as it does for the function of `run`.
       const hold = async (claim: LockClaim): Promise<void> => {
         const lock = await traced('lock wait', {}, () => this.wait(claim));
         if (typeof lock === 'string') return resolve(null);
+        if (claim.request.waitMs === 0) noteAlone(lock);
         resolve(lock);
         if (claim.state === 'holding') await claim.awaitFinish();
       };

@@ -27,12 +27,19 @@ interface Run {
 /** `within` is the election or the lock that has let only this node go on. The origin ends with its `run`, if it has one. */
 export type CallOrigin = Trigger & { readonly within?: object; readonly run?: Run | undefined };
 
-const LEFT_BEHIND: CallOrigin = { kind: 'single' };
+interface Context {
+  readonly origin: CallOrigin;
+  readonly firing: number;
+  /** The last lock that has kept the other replicas from going on. */
+  lock?: { readonly isHeld: boolean };
+}
+
+const ONLY_HERE: CallOrigin = { kind: 'single' };
 
 /** Told when the call does leader work in this election. */
 type NoteWork = (election: object) => void;
 
-const storage = new AsyncLocalStorage<{ readonly origin: CallOrigin; readonly firing: number }>();
+const storage = new AsyncLocalStorage<Context>();
 const sharing = new AsyncLocalStorage<true>();
 const awaiting = new AsyncLocalStorage<true>();
 let isNeeded = false;
@@ -62,6 +69,12 @@ export function currentFiring(): number {
 export function runAlone<Result>(within: object, act: () => Result, run?: Run): Result {
   const origin = currentOrigin();
   return origin ? storage.run({ origin: { ...origin, within, run }, firing: currentFiring() }, act) : act();
+}
+
+/** Like `runAlone`, for a caller that goes on by itself. The result takes the lock that this caller has got. */
+export function prepareAlone(): (lock: NonNullable<Context['lock']>) => void {
+  const context = isNeeded ? storage.getStore() : undefined;
+  return (lock) => void (context && (context.lock = lock));
 }
 
 /** `act` delivers an event of the emitter that all nodes get. */
@@ -97,6 +110,6 @@ export function dateOrigin(origin: CallOrigin): number {
 }
 
 export function currentOrigin(): CallOrigin | undefined {
-  const origin = isNeeded ? storage.getStore()?.origin : undefined;
-  return origin?.run?.isEnded ? LEFT_BEHIND : origin;
+  const context = isNeeded ? storage.getStore() : undefined;
+  return context?.origin.run?.isEnded || context?.lock?.isHeld ? ONLY_HERE : context?.origin;
 }
