@@ -1,6 +1,7 @@
 /** Takes an application through a calm morning, the acts of its story, and an evening in which it must catch up. */
 import { Journal } from '../ledger/journal.js';
 import { isSettled } from '../ledger/ledger.js';
+import { findLastRetry } from '../ledger/outcomes.js';
 import { STATUS_MS } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
 import { SERIES, type Act, type Series, type Story } from '../story/story.js';
@@ -61,7 +62,10 @@ export class Day {
       this.noteError(error);
     }
     this.phase = 'over';
+    const wasSettled = this.journal.evening < Infinity && isSettled(this.journal);
     await traffic;
+    // An election may begin to move in the last moment of the day.
+    if (wasSettled) await this.fleet.waitFor(() => isSettled(this.journal), REVIEW_MS);
     return this.journal;
   }
 
@@ -118,7 +122,11 @@ export class Day {
     fleet.note({ type: 'evening' });
     const usualEnd = stage.now + EVENING_MAX_MS;
     const findDeadline = (): number =>
-      Math.max(usualEnd, (journal.list('failed').findLast(({ at }) => at < usualEnd)?.at ?? 0) + FAILING_MS);
+      Math.max(
+        usualEnd,
+        (journal.list('failed').findLast(({ at }) => at < usualEnd)?.at ?? 0) + FAILING_MS,
+        findLastRetry(journal, usualEnd) + EVENING_MAX_MS,
+      );
     const earliest = this.findEndOfUnrecordedRuns();
     const isOver = (): boolean =>
       (stage.now >= earliest && isSettled(journal)) || stage.now >= findDeadline();

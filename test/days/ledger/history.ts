@@ -31,7 +31,9 @@ function* findCauselessGaps(journal: Journal, review: Note<'reviewed'>): Finding
   for (const job of ['timer', 'billing']) {
     if (!isIndexed && review.runs.filter((row) => row.job === job).length >= LISTED_MIN) continue;
     // The index stores the runs of a schedule in one step with its record, so the end of a process loses none.
-    const exits = isIndexed && job === 'timer' ? [] : journal.list('exited');
+    const exits = journal
+      .list('exited')
+      .filter(({ at }) => !isIndexed || job !== 'timer' || mayBePruned(journal, job, at));
     const causes = [
       ...journal.list('disturbed').map(({ until }) => until),
       ...[...journal.list('forgot'), ...exits].map(({ at }) => at),
@@ -41,6 +43,15 @@ function* findCauselessGaps(journal: Journal, review: Note<'reviewed'>): Finding
     if ((review.keptSince[`${job} done`] ?? 0) > latest)
       yield { fault: 'the history claims a gap without a cause', evidence: { job, ...review.keptSince } };
   }
+}
+
+/** A leader deletes the history of a handler that has no runs and no node, and that history then begins anew. */
+function mayBePruned(journal: Journal, job: string, at: number): boolean {
+  const hasWorker = journal
+    .list('launched')
+    .some((start) => !start.isApi && start.at <= at && journal.findExit(start.pid) > at);
+  const hasRun = journal.list('began').some((run) => run.job === job && run.at <= at);
+  return journal.story.setup.api === 'lacksJobs' && !hasWorker && !hasRun;
 }
 
 function* findMissingRuns(journal: Journal, review: Note<'reviewed'>): Findings {

@@ -199,6 +199,18 @@ function isBusy(journal: Journal, { job, dueAt }: Tick, until: number): boolean 
   );
 }
 
+/** The latest time at which a failure from before `until` has its retry. */
+export function findLastRetry(journal: Journal, until: number): number {
+  return journal
+    .list('failed')
+    .filter(({ at, isRepeated }) => at < until && isRepeated)
+    .reduce((last, { at, attempt }) => Math.max(last, at + measureBackoff(journal, attempt)), 0);
+}
+
+function measureBackoff({ story }: Journal, used: number): number {
+  return Math.min((story.options.backoffMs ?? BACKOFF_MS) * 2 ** (used - 1), FURTHER.backoffMaxMs);
+}
+
 function countAttempts({ story }: Journal, { type, job }: Report): number {
   const { attempts, backoffMs, guarantee } = story.options;
   const isSchedule = job === 'timer' || job === 'poll' || job === 'digest';
@@ -210,8 +222,8 @@ function countAttempts({ story }: Journal, { type, job }: Report): number {
 /** A poll may have scheduled its next tick, and a former release has no further attempts. */
 function countOwedAttempts(journal: Journal, report: Report, used: number): number {
   const { job, dueAt, at, pid } = report;
-  const { attempts, backoffMs = BACKOFF_MS } = journal.story.options;
-  const retryAt = at + Math.min(backoffMs * 2 ** (used - 1), FURTHER.backoffMaxMs);
+  const { attempts } = journal.story.options;
+  const retryAt = at + measureBackoff(journal, used);
   const nextAt = job === 'timer' ? Infinity : dueAt + journal.story.setup.periodMs;
   const givesWay =
     retryAt + measureSkew(journal, dueAt, at) + measureSlack(journal) >= nextAt || journal.isFormer(pid);
