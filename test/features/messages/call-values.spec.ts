@@ -339,7 +339,9 @@ describe('a serializer shows no masked field', () => {
     expect(copies.map((copy) => JSON.stringify(instanceToPlain(copy)))).toEqual(
       Array(4).fill('{"owner":"ada"}'),
     );
-    expect(copies.map((copy) => ({ ...(copy as object) }))).toEqual(Array(4).fill({ ...account }));
+    expect(copies.map((copy) => ({ ...(copy as object) }))).toEqual(
+      Array(4).fill({ ...(account as object) }),
+    );
   });
 
   it('that toJSON() shows, along each way', async () => {
@@ -349,7 +351,7 @@ describe('a serializer shows no masked field', () => {
       @Expose({ groups: ['admin'] }) notes = 'secret';
 
       toJSON() {
-        return { ...this };
+        return { ...(this as object) };
       }
     }
     const customer = new Customer();
