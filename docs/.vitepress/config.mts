@@ -114,7 +114,7 @@ function targetOf(page: string, href: string): string {
 
 /** Guides come first in the search. Runs in the browser, so it must not use anything outside of it. */
 function boostDocument(page: string): number {
-  return /\/(?:api|internals|adr)\//.test(page) ? 0.2 : 1;
+  return /\/(?:api|internals)\//.test(page) ? 0.2 : 1;
 }
 
 const markdown: MarkdownOptions = {

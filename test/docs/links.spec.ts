@@ -8,7 +8,7 @@ const ROOT = join(__dirname, '../..');
 const SECTIONS = readdirSync(join(ROOT, 'docs'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !['api', 'node_modules'].includes(entry.name))
   .map(({ name }) => `docs/${name}`);
-const FOLDERS = ['docs', ...SECTIONS, 'deploy', 'apps/examples', 'bench', 'test', ''];
+const FOLDERS = ['docs', ...SECTIONS, 'docs/internals/adr', 'deploy', 'apps/examples', 'bench', 'test', ''];
 const pages = FOLDERS.flatMap((folder) =>
   readdirSync(join(ROOT, folder))
     .filter((file) => file.endsWith('.md'))
@@ -59,7 +59,7 @@ it.each([
 it('the site lists each page', () => {
   const navigation = readFileSync(join(ROOT, 'docs/.vitepress/config.mts'), 'utf8');
   const names = pages
-    .map((page) => /^docs\/(?!adr|internals)([\w/-]+)\.md$/.exec(page)?.[1])
+    .map((page) => /^docs\/(?!internals)([\w/-]+)\.md$/.exec(page)?.[1])
     .filter((name) => name !== 'index');
   expect(names.filter((name) => name && !new RegExp(`['/]${name}'`).test(navigation))).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /**
- * The directories of the voters (R2; docs/adr/0008). A list of voters ends with its processes, but the roster is a register, and is
- * on the disks with the state that it protects. Each answer needs a majority of it, and so does each survey. Any process counts for
- * the seat of its directory, and copies of a directory share that one seat.
+ * The directories of the voters (R2; docs/internals/adr/0008). A list of voters ends with its processes, but the roster is a
+ * register, and is on the disks with the state that it protects. Each answer needs a majority of it, and so does each survey. Any
+ * process counts for the seat of its directory, and copies of a directory share that one seat.
  */
 import { homeOf } from '../directory.js';
 import { isObserver, type Incarnation, type NodeName } from '../node.js';
