@@ -95,7 +95,7 @@ const USAGE = `npm run bench -- [options] [${Object.keys(BENCHES).join('] [')}]
   --profile          prints the costliest functions for runs, lone, bulk, history, timers, spread, application, calls, waits, sharing, distant and redlock
   --peers            installs further systems in a temporary folder, and measures them as well
   --check            fails if a row costs ${WORSE} times as much as in a build beside it
-  --write            replaces the figures in docs/benchmarks.md and in the README`;
+  --write            replaces the figures in docs/benchmarks.md, docs/internals/benchmarks.md and the README`;
 
 const { parts, options } = readArguments();
 const behind = [];
@@ -141,7 +141,8 @@ function readArguments() {
     const parts = positionals.length > 0 ? positionals : USUAL;
     for (const part of parts) {
       if (!BENCHES[part]) throw new Error(`Unknown: ${part}`);
-      if (values.write && !hasSection(part)) throw new Error(`docs/benchmarks.md has no section for ${part}`);
+      if (values.write && !hasSection(part))
+        throw new Error(`No page of benchmarks has a section for ${part}`);
     }
     if (values.write && values.only) throw new Error('--write replaces whole tables, so leave out --only');
     if (values.write && values.profile)

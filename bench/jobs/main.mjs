@@ -54,7 +54,7 @@ export function benchTimers(options, row) {
       row(title, {
         isNoisy,
         columns: {
-          'processor time for a timer': micros(median(costs)),
+          'processor time for a job': micros(median(costs)),
           ratio: ratiosTo(false),
           'ratio to bulk calls': ratiosTo(true),
           // A bulk call changes nothing about the run.
