@@ -4,7 +4,7 @@ import { ClusterCrons, ClusterLocks, ClusterRateLimiter } from '@nest-cluster/co
 import { ClusterTestingModule } from '@nest-cluster/testing';
 import { Catalogue } from './printed/job-locked.js';
 import { Contacts } from './printed/limited-handler.js';
-import { Invitations, Mailer } from './printed/limited-service.js';
+import { Invitations, Mailer } from './limited-service-example.js';
 import { Webhooks } from './printed/retried-webhooks.js';
 import { Audit } from './printed/run-ended.js';
 import { Reminders } from './printed/run-history.js';

@@ -1,8 +1,14 @@
-import { listPages, readPages } from './pages.js';
+import { globSync } from 'node:fs';
+import { join } from 'node:path';
+import { readPages } from './pages.js';
+
+/** The pages for maintainers, and what the build of the site adds. */
+const OTHERS = ['internals', 'architecture.md', 'api', 'node_modules'];
 
 it('the pages for users have at most 60,000 words', () => {
-  const sections = listPages('start', 'guides', 'reference', 'deploy', 'runbooks');
-  const text = readPages('../README', 'index', 'upgrading', 'benchmarks', ...sections);
+  const files = globSync('**/*.md', { cwd: join(__dirname, '../../docs'), exclude: OTHERS });
+  const pages = files.map((file) => file.replace(/\.md$/, ''));
+  expect(pages).toEqual(expect.arrayContaining(['index', 'mesh/disks', 'reference/errors']));
   // Like `wc -w`, this counts code and the marks of tables too.
-  expect(text.match(/\S+/g)?.length).toBeLessThanOrEqual(60_000);
+  expect(readPages('../README', ...pages).match(/\S+/g)?.length).toBeLessThanOrEqual(60_000);
 });

@@ -9,7 +9,7 @@ import pg from 'pg';
 
 const { FOLDER, DATABASE, CLAIM, CLUSTER_NODE_NAME: node } = process.env;
 const { Poller } = await import(`${FOLDER}/poller-example.js`);
-const { Shipping } = await import(`${FOLDER}/printed/shipping.js`);
+const { Shipping } = await import(`${FOLDER}/shipping-example.js`);
 const { ProductSearch } = await import(`${FOLDER}/printed/product-search.js`);
 const { Outbox, SearchIndex, Warehouse } = await import(`${FOLDER}/services.js`);
 

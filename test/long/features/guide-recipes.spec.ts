@@ -38,7 +38,7 @@ function compileExamples(): string {
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   writeFileSync(join(folder, 'journal'), '');
-  for (const name of ['poller-example', 'printed/product-search', 'printed/shipping', 'services']) {
+  for (const name of ['poller-example', 'printed/product-search', 'shipping-example', 'services']) {
     const { code } = transformSync(readFileSync(join(ROOT, `test/docs/${name}.ts`), 'utf8'), {
       swcrc: false,
       jsc: {

@@ -1,8 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterTick, OnClusterSchedule, WithRateLimit } from '@nest-cluster/core';
-import { Smtp } from '../services.js';
+import { Smtp } from './services.js';
 
-// #region printed
 @Injectable()
 export class Mailer {
   constructor(private readonly smtp: Smtp) {}
@@ -22,4 +21,3 @@ export class Invitations {
     await this.mailer.send(name);
   }
 }
-// #endregion

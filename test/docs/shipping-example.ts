@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, OnClusterSchedule } from '@nest-cluster/core';
-import { Warehouse } from '../services.js';
+import { Warehouse } from './services.js';
 
 @Injectable()
 export class Shipping {
