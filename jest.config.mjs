@@ -29,7 +29,9 @@ function defineServer(name) {
 
 export default {
   projects: [
-    defineProject('node', '{libs/*/src,apps/*/src,test/!(system|package|long)}'),
+    defineProject('node', '{libs,apps,test/!(system|package|long)}', {
+      testPathIgnorePatterns: ['/alone/', '/node_modules/'],
+    }),
     defineProject('engine', 'test/backends', {
       setupFilesAfterEnv: ['<rootDir>/test/support/engine-backend.ts'],
     }),
@@ -37,7 +39,7 @@ export default {
     defineServer('Redis'),
     defineProject('system', 'test/{system,package}'),
     defineProject('long', 'test/long/!(alone)'),
-    defineProject('alone', 'test/long/alone', {
+    defineProject('alone', '{test/long,libs/*/test}/alone', {
       runner: '<rootDir>/test/support/serial-runner.cjs',
       globals: { RUNS_ALONE: true },
     }),

@@ -17,7 +17,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   system: { projects: ['system', 'PostgreSQL', 'Redis'], workers: CORES + 2 },
   long: { projects: ['long', 'alone'], workers: CORES },
 };
-const UNITS = ['^libs/', '^apps/'];
+const UNITS = ['^(libs|apps)/[^/]+/src/'];
 /** Each spec loads Nest anew, and a small young generation copies those modules again and again. Real nodes would inherit the flags. */
 const LARGE_YOUNG_GENERATION = ['--min-semi-space-size=64', '--max-semi-space-size=64'];
 

@@ -14,7 +14,7 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
-  # A voter that restarted does not vote for one lease (2 s). The next one is replaced only after that.
+  # A voter that restarted does not vote for one lease. The next one is replaced only after that.
   minReadySeconds: 5
   selector:
     matchLabels:

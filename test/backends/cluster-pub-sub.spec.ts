@@ -1,7 +1,7 @@
 import { Logger } from '@nestjs/common';
 import { ClusterBus } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { ClusterPubSub } from '../../libs/graphql/src/index.js';
+import { ClusterPubSub } from '@nest-cluster/graphql';
 
 class Author {
   constructor(

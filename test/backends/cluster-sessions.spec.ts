@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { ClusterLocks, ClusterRateLimiter, type ClusterOptions, type ClusterStore } from '@nest-cluster/core';
 import { sessionCountsOf } from '@nest-cluster/core/internal';
 import { ClusterTestingModule, MemoryEngine, type TestNode } from '@nest-cluster/testing';
-import { ClusterSessions } from '../../libs/session/src/index.js';
+import { ClusterSessions } from '@nest-cluster/session';
 
 const cookie = { originalMaxAge: 10_000 };
 const ADA = { cookie, user: 'ada' };

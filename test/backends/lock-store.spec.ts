@@ -1,7 +1,7 @@
 /** The rules of `LockStore`, with calls from several nodes. */
 import { ClusterError } from '@nest-cluster/core';
 import { ClusterTestingModule } from '@nest-cluster/testing';
-import { ClusterLockStore, type LockAcquireResult } from '../../libs/locks/src/index.js';
+import { ClusterLockStore, type LockAcquireResult } from '@nest-cluster/locks';
 
 const TTL = 60_000;
 /** Ends during the test. */

@@ -10,7 +10,7 @@ declare const RUNS_ALONE: true | undefined;
 
 export function withRoom(promisedMs: number): number {
   if (typeof RUNS_ALONE === 'undefined')
-    throw new Error('A test that bounds time belongs in test/long/alone');
+    throw new Error('A test that bounds time belongs in a folder named alone');
   return promisedMs * ROOM;
 }
 

@@ -3,11 +3,11 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Logger, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { freePort } from '../../../scripts/free-port.js';
-import { Board } from '../../../libs/core/src/module/board.fixture.js';
-import type { ClusterOptions } from '../../../libs/core/src/options/cluster-options.js';
-import { ClusterModule } from '../../../libs/core/src/module/cluster.module.js';
-import { ClusterStore } from '../../../libs/core/src/store/cluster-store.js';
-import { until } from '../../../libs/core/src/support/until.fixture.js';
+import { Board } from '../src/module/board.fixture.js';
+import type { ClusterOptions } from '../src/options/cluster-options.js';
+import { ClusterModule } from '../src/module/cluster.module.js';
+import { ClusterStore } from '../src/store/cluster-store.js';
+import { until } from '../src/support/until.fixture.js';
 
 describe('advertiseData', () => {
   const running: INestApplicationContext[] = [];

@@ -1,6 +1,6 @@
 import { KubeConfig } from '@kubernetes/client-node';
 import { FakeKubernetes, leaseServerConformance } from '@nest-cluster/testing';
-import { leaseServer } from '../../../libs/kubernetes/src/lease/kubernetes-lease.js';
+import { leaseServer } from '../src/lease/kubernetes-lease.js';
 
 leaseServerConformance('Kubernetes', async () => {
   const server = new FakeKubernetes();

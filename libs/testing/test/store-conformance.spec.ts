@@ -1,6 +1,6 @@
 import { Logger } from '@nestjs/common';
-import { MemoryStoreEngine } from '../../../libs/testing/src/conformance/memory-store-engine.js';
-import { storeConformance } from '../../../libs/testing/src/conformance/store-conformance.js';
+import { MemoryStoreEngine } from '../src/conformance/memory-store-engine.js';
+import { storeConformance } from '../src/conformance/store-conformance.js';
 
 beforeAll(() => Logger.overrideLogger(false));
 afterAll(() => Logger.overrideLogger(['log', 'warn', 'error']));

@@ -2,8 +2,8 @@
 import { Logger } from '@nestjs/common';
 import { leaseTiming } from '@nest-cluster/core/internal';
 import { type FakeKubernetes, type StoredObject } from '@nest-cluster/testing';
-import { LeaseElection } from '../../simulator/leases/index.js';
-import { HttpsEnvironment } from '../../../libs/kubernetes/src/lease/election/https-environment.fixture.js';
+import { LeaseElection } from '../../../test/simulator/leases/index.js';
+import { HttpsEnvironment } from '../src/lease/election/https-environment.fixture.js';
 
 /** Requests over HTTPS take real time: about a minute for each hour on a busy machine. */
 const HTTPS_MS = 900_000;

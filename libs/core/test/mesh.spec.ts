@@ -5,16 +5,16 @@ import {
   type NodeEvent,
   type NodeInfo,
 } from '@nest-cluster/protocol';
-import { monotonicMs } from '../../../libs/core/src/support/clock.js';
-import type { ControlPlane } from '../../../libs/core/src/backend/control-plane.js';
-import type { ControlPlaneConfig } from '../../../libs/core/src/mesh/control-plane/config.js';
-import { createControlPlane } from '../../../libs/core/src/mesh/control-plane/control-plane.js';
-import { MemoryNetwork } from '../../../libs/core/src/channels/memory-network.js';
+import { monotonicMs } from '../src/support/clock.js';
+import type { ControlPlane } from '../src/backend/control-plane.js';
+import type { ControlPlaneConfig } from '../src/mesh/control-plane/config.js';
+import { createControlPlane } from '../src/mesh/control-plane/control-plane.js';
+import { MemoryNetwork } from '../src/channels/memory-network.js';
 import {
   createQuorumLeadership,
   type QuorumLeadership,
-} from '../../../libs/core/src/mesh/control-plane/quorum-leadership.js';
-import { until } from '../../../libs/core/src/support/until.fixture.js';
+} from '../src/mesh/control-plane/quorum-leadership.js';
+import { until } from '../src/support/until.fixture.js';
 
 class Node {
   readonly events: NodeEvent[] = [];

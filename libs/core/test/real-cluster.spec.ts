@@ -2,31 +2,27 @@
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { Injectable, Logger, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { Board } from '../../../libs/core/src/module/board.fixture.js';
-import { NodeDownEvent, NodeUpEvent } from '../../../libs/core/src/node/events/cluster-event.js';
-import { LeadershipAcquiredEvent } from '../../../libs/core/src/leadership/leadership-event.js';
-import { ClusterLeadership } from '../../../libs/core/src/leadership/cluster-leadership.js';
-import type { ClusterOptions } from '../../../libs/core/src/options/cluster-options.js';
-import { Cluster } from '../../../libs/core/src/membership/cluster.js';
-import { ClusterBus } from '../../../libs/core/src/messages/cluster-bus.js';
-import { ClusterMessage } from '../../../libs/core/src/messages/cluster-message.js';
-import { OnClusterMessage } from '../../../libs/core/src/messages/message.decorators.js';
-import { ClusterModule } from '../../../libs/core/src/module/cluster.module.js';
-import {
-  OnLeadershipAcquired,
-  OnNodeDown,
-  OnNodeUp,
-} from '../../../libs/core/src/node/events/handler.decorators.js';
-import { LeaderOnly } from '../../../libs/core/src/leadership/leader-only.decorator.js';
-import { ClusterStore } from '../../../libs/core/src/store/cluster-store.js';
-import { watchResources } from '../../../libs/core/src/support/open-resources.fixture.js';
-import { until } from '../../../libs/core/src/support/until.fixture.js';
+import { Board } from '../src/module/board.fixture.js';
+import { NodeDownEvent, NodeUpEvent } from '../src/node/events/cluster-event.js';
+import { LeadershipAcquiredEvent } from '../src/leadership/leadership-event.js';
+import { ClusterLeadership } from '../src/leadership/cluster-leadership.js';
+import type { ClusterOptions } from '../src/options/cluster-options.js';
+import { Cluster } from '../src/membership/cluster.js';
+import { ClusterBus } from '../src/messages/cluster-bus.js';
+import { ClusterMessage } from '../src/messages/cluster-message.js';
+import { OnClusterMessage } from '../src/messages/message.decorators.js';
+import { ClusterModule } from '../src/module/cluster.module.js';
+import { OnLeadershipAcquired, OnNodeDown, OnNodeUp } from '../src/node/events/handler.decorators.js';
+import { LeaderOnly } from '../src/leadership/leader-only.decorator.js';
+import { ClusterStore } from '../src/store/cluster-store.js';
+import { watchResources } from '../src/support/open-resources.fixture.js';
+import { until } from '../src/support/until.fixture.js';
 
 const open = watchResources();
 
 /** Simulates containers that share a host name: each process has id 1. */
-jest.mock('../../../libs/core/src/options/node-address.js', () => ({
-  ...jest.requireActual<object>('../../../libs/core/src/options/node-address.js'),
+jest.mock('../src/options/node-address.js', () => ({
+  ...jest.requireActual<object>('../src/options/node-address.js'),
   defaultNodeName: () => 'shop@host',
 }));
 

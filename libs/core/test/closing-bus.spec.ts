@@ -1,14 +1,14 @@
 /** Messages and requests between complete applications on loopback, while one of them closes. */
 import { Injectable, Logger, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { Board } from '../../../libs/core/src/module/board.fixture.js';
-import { Cluster } from '../../../libs/core/src/membership/cluster.js';
-import { ClusterModule } from '../../../libs/core/src/module/cluster.module.js';
-import { ClusterBus } from '../../../libs/core/src/messages/cluster-bus.js';
-import { ClusterMessage } from '../../../libs/core/src/messages/cluster-message.js';
-import { OnClusterMessage } from '../../../libs/core/src/messages/message.decorators.js';
-import { keyOf, LEADER } from '../../../libs/core/src/messages/targets.js';
-import { until } from '../../../libs/core/src/support/until.fixture.js';
+import { Board } from '../src/module/board.fixture.js';
+import { Cluster } from '../src/membership/cluster.js';
+import { ClusterModule } from '../src/module/cluster.module.js';
+import { ClusterBus } from '../src/messages/cluster-bus.js';
+import { ClusterMessage } from '../src/messages/cluster-message.js';
+import { OnClusterMessage } from '../src/messages/message.decorators.js';
+import { keyOf, LEADER } from '../src/messages/targets.js';
+import { until } from '../src/support/until.fixture.js';
 
 /** More than a link takes at once. */
 const COUNT = 3_000;
