@@ -12,6 +12,7 @@ import { createRepository, NPM_SETTINGS } from '../../support/installed-applicat
 import { linesOf } from '../../support/lines.js';
 import { packedFolder, run } from '../../support/packing.js';
 import { until } from '../../support/until.js';
+import { generateApplication } from './generated-application.js';
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -19,7 +20,6 @@ const ROOT = join(__dirname, '../../..');
 const MINUTES = 60_000;
 const PAYMENTS = `import { Injectable, Module } from '@nestjs/common';
 import { ClusterCrons, ClusterTick, HandlerFailedEvent, OnClusterSchedule, OnHandlerFailed, type ScheduleDecorator } from '@nest-cluster/core';
-import { generateApplication } from './generated-application.js';
 import * as Sentry from '@sentry/node';
 
 Sentry.init({
