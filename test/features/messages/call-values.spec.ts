@@ -344,6 +344,52 @@ describe('a serializer shows no masked field', () => {
     );
   });
 
+  it('and keeps one whose transform gives instances or deep data, beside toJSON()', async () => {
+    class Team {
+      @Transform(({ value }) => value.slice(0, 1)) members = [new User(1), new User(2)];
+      @Transform(({ value }) => ({ a: { b: { c: { d: { e: { value } } } } } })) size = 2;
+
+      toJSON() {
+        return instanceToPlain(this);
+      }
+    }
+    const team = new Team();
+    const copies = [...(await receive(team)), ...(await passOn(team))];
+    for (const copy of [...copies, ...(await passOn(copies[0]))])
+      expect(instanceToPlain(copy)).toEqual(instanceToPlain(team));
+  });
+
+  it('whose transform gives a circle, or instances without end', async () => {
+    class Chain {
+      @Transform(() => new Chain()) next = 'secret';
+      @Transform(() => {
+        const circle: unknown[] = [];
+        return (circle[0] = circle);
+      })
+      circle = 'secret';
+
+      toJSON() {
+        return { next: this.next, circle: this.circle };
+      }
+    }
+    for (const copy of await receive(new Chain()))
+      expect(JSON.stringify(instanceToPlain(copy))).not.toContain('secret');
+  });
+
+  it('with a value that the receiver has replaced', async () => {
+    class Member {
+      @Transform(({ value }) => value.toLowerCase()) mail = 'Secret@shop';
+
+      toJSON() {
+        return { mail: this.mail };
+      }
+    }
+    for (const copy of await receive(new Member())) {
+      (copy as Member).mail = 'withheld';
+      expect(JSON.stringify(instanceToPlain([copy, ...(await passOn(copy))]))).not.toContain('secret');
+    }
+  });
+
   it('that toJSON() shows, along each way', async () => {
     class Customer {
       @Transform(({ value }) => value.trim()) name = 'ada';
@@ -360,6 +406,9 @@ describe('a serializer shows no masked field', () => {
     for (const copy of [...copies, ...(await passOn(copies[0]))]) expect(show(copy)).toEqual(show(customer));
     // A hit would lack the masks.
     expect(await cluster.finish(new ClusterKeyv(follower().store).set('customer', copies[0]))).toBe(false);
+    await expect(cluster.finish(follower().store.set('customer', copies[0]))).rejects.toMatchObject({
+      code: 'CLUSTER_VALUE_INVALID',
+    });
   });
 });
 

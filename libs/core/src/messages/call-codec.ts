@@ -53,10 +53,14 @@ export interface Receiver {
 /** What a copy was made of: the result of `toJSON()`, and the object that has that method. Without one, both are the same. */
 type Origin = readonly [value: object, given: object];
 
+/** A transform may give instances whose transforms give further ones without end. */
+const MASK_LEVELS_MAX = 3;
+
 export class CallCodec {
   private readonly decorated = new DecoratedClasses();
 
-  encode(value: unknown): Encoded {
+  /** `level` is the number of masks that the value is within. */
+  encode(value: unknown, level = 0): Encoded {
     const origins = new Map<object, Origin>();
     const result = plainBody(value, 'typed', (copy, ...origin) => {
       // Names are compared, because Jest gives a test its own built-in classes.
@@ -68,7 +72,7 @@ export class CallCodec {
     if (origins.size > 0)
       replaceObjects(result, (copy, index) => {
         const origin = origins.get(copy);
-        const instance = origin && this.describe(copy, origin, args.has(copy));
+        const instance = origin && this.describe(copy, origin, args.has(copy), level);
         if (instance) instances.push({ index, className: null, excluded: [], ...instance });
         return copy;
       });
@@ -86,7 +90,12 @@ export class CallCodec {
     });
   }
 
-  private describe(copy: object, [value, given]: Origin, isArgument: boolean): Partial<Instance> | undefined {
+  private describe(
+    copy: object,
+    [value, given]: Origin,
+    isArgument: boolean,
+    level: number,
+  ): Partial<Instance> | undefined {
     if (Buffer.isBuffer(value)) return undefined;
     const builtIn = describeBuiltIn(value);
     if (builtIn) return { builtIn };
@@ -97,7 +106,7 @@ export class CallCodec {
     const masks = [
       ...(findMasks(value) ??
         (outer && value !== given ? this.decorated.computeMasks(outer, given, copy) : [])),
-    ].map(([name, shown]) => [name, isData(shown) ? shown : undefined]);
+    ].map(([name, shown]) => [name, level < MASK_LEVELS_MAX && canTravel(shown) ? shown : undefined]);
     if (!own && !outer && !error && masks.length === 0) return usable.length > 0 ? { usable } : undefined;
     const excluded = new Set([own, outer].flatMap((type) => this.decorated.listExcluded(type, copy)));
     // `toJSON()` may have given the fields the names under which the serializer shows them.
@@ -114,7 +123,7 @@ export class CallCodec {
       excluded: [...excluded],
       ...(signature && { signature }),
       ...(masked.length > 0 && { masked }),
-      ...(masks.length > 0 && { masks: this.encode(masks) }),
+      ...(masks.length > 0 && { masks: this.encode(masks, level + 1) }),
       ...(usable.length > 0 && { usable }),
       ...(omitted.length > 0 && { omitted: this.encode(Object.fromEntries(omitted)) }),
       ...(error && { error: this.encode({ ...encodeError(error), fields: { name: error.name } }) }),
@@ -187,6 +196,16 @@ function refuseField(method: string, field: string, className: string | null): C
     `${method} did not run: a serializer would not hide the field ${field} of an argument, because ${cause}. ` +
       'Pass instanceToPlain() of it to leave the field out, or a plain copy to keep it',
   );
+}
+
+function canTravel(shown: unknown): boolean {
+  try {
+    // A mask lies two levels deep in its list.
+    plainBody([[shown]]);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function nameClass(value: object): string {

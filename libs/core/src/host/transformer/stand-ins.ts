@@ -8,7 +8,8 @@ import type { TransformerRegistry } from './registries.js';
 /** What the serializer shows for each masked field. It leaves out a field whose value here is undefined. */
 export type Masks = ReadonlyMap<string, unknown>;
 
-const masksByObject = new WeakMap<object, Masks>();
+/** `fields` has the values for which the masks were computed. */
+const masksByObject = new WeakMap<object, { readonly masks: Masks; readonly fields: object }>();
 /** By the prototype that they extend, and by their fields. The classes of the application bound their number. */
 const standIns = new WeakMap<object, Map<string, Class>>();
 const knownStandIns = new WeakSet<object>();
@@ -18,7 +19,15 @@ export function isStandIn(type: object): boolean {
 }
 
 export function findMasks(object: object): Masks | undefined {
-  return masksByObject.get(object);
+  const names = masksByObject.get(object)?.masks.keys();
+  return names && new Map(names.map((name) => [name, showField(object, name)]));
+}
+
+/** A field that the application has replaced is left out, because its mask would tell the former value. */
+function showField(object: object, name: string): unknown {
+  const found = masksByObject.get(object);
+  const isKept = found && Object.is(Reflect.get(object, name), Reflect.get(found.fields, name));
+  return isKept ? found.masks.get(name) : undefined;
 }
 
 export function maskFields(object: object, masks: Masks, registries: readonly TransformerRegistry[]): void {
@@ -29,7 +38,7 @@ export function maskFields(object: object, masks: Masks, registries: readonly Tr
     .getOrInsert(base, new Map())
     .getOrInsertComputed(JSON.stringify(fields), () => defineStandIn(base, fields, registries));
   Object.setPrototypeOf(object, type.prototype);
-  masksByObject.set(object, masks);
+  masksByObject.set(object, { masks, fields: { ...object } });
 }
 
 function defineStandIn(
@@ -48,7 +57,7 @@ function defineStandIn(
       registry.addTransformMetadata({
         target,
         propertyName,
-        transformFn: ({ obj }) => masksByObject.get(obj)?.get(propertyName),
+        transformFn: ({ obj }) => showField(obj, propertyName),
         options: { toPlainOnly: true },
       });
   return target;
