@@ -208,6 +208,41 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     expect(runs).toBe(2);
   });
 
+  it.each([
+    ['intervals', Interval(20_000), Interval(15_000)],
+    ['cron jobs', Cron('20 * * * * *'), Cron('15 * * * * *')],
+  ])('of two %s, one does not take the place of the other on a new leader', async (_kind, often, nightly) => {
+    let [polling, importing]: (Reports | undefined)[] = [];
+    let isImported = false;
+    class Timers extends Caller {
+      @often
+      async poll(): Promise<void> {
+        if (this.reports !== polling) return;
+        polling = undefined;
+        await this.reports.send();
+      }
+
+      @nightly
+      async import(): Promise<void> {
+        if (this.reports !== importing) return;
+        importing = undefined;
+        await stage.sleep(120_000);
+        isImported = true;
+        await this.reports.send();
+      }
+    }
+    const { cluster, leader, follower } = await start(Timers);
+    const reported: boolean[] = [];
+    work = () => reported.push(isImported);
+    for (const node of cluster.nodes) unwrapLeadership(node.leadership).standBack(true);
+    await cluster.advance(3_000);
+    [polling, importing] = [leader.get(Reports), follower.get(Reports)];
+    await cluster.advance(60_000);
+    unwrapLeadership(follower.leadership).standBack(false);
+    await cluster.advance(125_000);
+    expect(reported).toEqual([false, true]);
+  });
+
   describe('a consumer', () => {
     class Consumer extends Caller {
       /** Like the callback of a socket, it keeps the context in which it was opened. */
@@ -296,6 +331,27 @@ describe.each(BACKENDS)('L14 on the %s', (backend) => {
     }
     await cluster.advance(10_000);
     expect(runs).toBe(2);
+  });
+
+  it('a timer that holds a lock from acquire() gives its run after it has released a second lock', async () => {
+    const { cluster, leader } = await start();
+    for (const node of [...stage.followers, leader]) {
+      const tick = async (): Promise<void> => {
+        const lock = await node.get(ClusterLocks).acquire('report', { waitMs: 0 });
+        if (!lock) return;
+        await (await node.get(ClusterLocks).acquire('ledger', { waitMs: 0 }))?.release();
+        await node.get(Reports).send();
+        await stage.sleep(2_000);
+        await lock.release();
+      };
+      node.get(SchedulerRegistry).addInterval(
+        'locked',
+        setInterval(() => void tick(), 10_000),
+      );
+      await cluster.advance(300);
+    }
+    await cluster.advance(15_000);
+    expect(runs).toBe(1);
   });
 
   it('a listener whose call passes the leader of another election gives one run', async () => {

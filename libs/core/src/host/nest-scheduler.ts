@@ -6,7 +6,7 @@ import type { OnApplicationBootstrap } from '@nestjs/common';
 import { isObject, isRecord } from '../support/unknown-value.js';
 import { dateSetUp, runFrom, type TimerKind } from '../methods/call-origin.js';
 import { LastFirings } from '../methods/last-firings.js';
-import { copyIdentity, metadataOf, peekProperty, prototypeOf } from '../methods/methods.js';
+import { classNameOf, copyIdentity, metadataOf, peekProperty, prototypeOf } from '../methods/methods.js';
 import { divertTicks, runAsJob, type NestCronJob } from './nest-cron-job.js';
 
 /** By the value of `SCHEDULER_TYPE`. */
@@ -159,7 +159,7 @@ export class NestScheduler {
     const job = kind === 'cron' && isCronJob(timer) ? timer : undefined;
     const origin = {
       ...(isMounting
-        ? { kind: 'decorated' as const }
+        ? { kind: 'decorated' as const, name: readExpression(job) }
         : { kind, name, since: dateSetUp(owner.now(), owner.isStarting()) }),
       ...(job && { noteWork: (election: object): void => owner.noteWork(job, election) }),
     };
@@ -172,15 +172,24 @@ export class NestScheduler {
   }
 }
 
+/** Nothing leads from a job to its method. Jobs with one expression tick together, and a date may differ between the nodes. */
+function readExpression(job: NestCronJob | undefined): string {
+  const source = job?.cronTime.source;
+  return typeof source === 'string' ? source : '';
+}
+
 /** The tick of a cron job gets its origin from its timer, because the application can fire that job too. */
 function markMethod(instance: object, key: string): Callback | undefined {
   const method = peekProperty(instance, key);
   if (typeof method !== 'function' || (kindOf(method) ?? 'cron') === 'cron') return undefined;
+  const name = `${classNameOf(instance)}.${key}()`;
   const marked: Callback = async (...args) => {
     // A `@Timeout()` often starts a consumer. What outlives the tick of an interval is usually the rest of that tick.
     const run = kindOf(method) === 'timeout' ? { isEnded: false } : undefined;
     try {
-      return await runFrom({ kind: 'decorated', run }, (): unknown => Reflect.apply(method, instance, args));
+      return await runFrom({ kind: 'decorated', name, run }, (): unknown =>
+        Reflect.apply(method, instance, args),
+      );
     } finally {
       if (run) run.isEnded = true;
     }

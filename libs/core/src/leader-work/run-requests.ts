@@ -255,8 +255,6 @@ export class RunRequests implements TimerCalls {
 /** Undefined for an event that only this node gets. */
 function findSource(origin: Exclude<CallOrigin, { kind: 'single' | 'former' }>): Source | undefined {
   switch (origin.kind) {
-    case 'decorated':
-      return { kind: origin.kind, name: '' };
     case 'message':
       return {
         kind: origin.kind,

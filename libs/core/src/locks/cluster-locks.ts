@@ -175,9 +175,11 @@ export class ClusterLocks {
       const hold = async (claim: LockClaim): Promise<void> => {
         const lock = await traced('lock wait', {}, () => this.wait(claim));
         if (typeof lock === 'string') return resolve(null);
-        if (claim.request.waitMs === 0) noteAlone(lock);
         resolve(lock);
-        if (claim.state === 'holding') await claim.awaitFinish();
+        if (claim.state !== 'holding') return;
+        const finished = claim.awaitFinish();
+        if (claim.request.waitMs === 0) noteAlone(lock, finished);
+        await finished;
       };
       this.call(key, options, hold).catch(reject);
     });

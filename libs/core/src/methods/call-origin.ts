@@ -6,8 +6,8 @@ export type TimerKind = 'cron' | 'interval' | 'timeout';
 
 /** `since` is the monotonic time at which it was set up, as `dateSetUp` gives it. */
 type Trigger =
-  /** A timer with a decorator. */
-  | { readonly kind: 'decorated'; readonly noteWork?: NoteWork }
+  /** A timer with a decorator. Its name is the same on all nodes, unlike the one that Nest makes up. */
+  | { readonly kind: 'decorated'; readonly name: string; readonly noteWork?: NoteWork }
   /** A timer that the application has added to `SchedulerRegistry`. */
   | { readonly kind: TimerKind; readonly name: string; readonly since: number; readonly noteWork?: NoteWork }
   /** A listener, with the type of its event. */
@@ -27,11 +27,15 @@ interface Run {
 /** `within` is the election or the lock that has let only this node go on. The origin ends with its `run`, if it has one. */
 export type CallOrigin = Trigger & { readonly within?: object; readonly run?: Run | undefined };
 
+interface HeldLock {
+  readonly isHeld: boolean;
+}
+
 interface Context {
   readonly origin: CallOrigin;
   readonly firing: number;
-  /** The last lock that has kept the other replicas from going on. */
-  lock?: { readonly isHeld: boolean };
+  /** The locks that keep the other replicas from going on. */
+  locks?: Set<HeldLock>;
 }
 
 const ONLY_HERE: CallOrigin = { kind: 'single' };
@@ -71,10 +75,14 @@ export function runAlone<Result>(within: object, act: () => Result, run?: Run): 
   return origin ? storage.run({ origin: { ...origin, within, run }, firing: currentFiring() }, act) : act();
 }
 
-/** Like `runAlone`, for a caller that goes on by itself. The result takes the lock that this caller has got. */
-export function prepareAlone(): (lock: NonNullable<Context['lock']>) => void {
+/** Like `runAlone`, for a caller that goes on by itself. The result takes the lock that this caller has got, and the end of that lock. */
+export function prepareAlone(): (lock: HeldLock, ended: Promise<void>) => void {
   const context = isNeeded ? storage.getStore() : undefined;
-  return (lock) => void (context && (context.lock = lock));
+  return (lock, ended) => {
+    if (context === undefined) return;
+    const locks = (context.locks ??= new Set()).add(lock);
+    void ended.then(() => locks.delete(lock));
+  };
 }
 
 /** `act` delivers an event of the emitter that all nodes get. */
@@ -111,5 +119,6 @@ export function dateOrigin(origin: CallOrigin): number {
 
 export function currentOrigin(): CallOrigin | undefined {
   const context = isNeeded ? storage.getStore() : undefined;
-  return context?.origin.run?.isEnded || context?.lock?.isHeld ? ONLY_HERE : context?.origin;
+  const isAlone = context?.origin.run?.isEnded || context?.locks?.values().some(({ isHeld }) => isHeld);
+  return isAlone ? ONLY_HERE : context?.origin;
 }
