@@ -33,7 +33,7 @@ const usualRequire: Plugin = {
 };
 
 /** The programs whose nodes also run on an engine. Those whose tests read stacks or measure memory are left out. */
-const NODES = 'computing deploy limited loaded replica session spread users worker';
+const NODES = 'computing limited loaded replica session spread users worker';
 /** A bundle looks for these in its own folder. */
 const WORKERS = [
   'libs/core/dist/mesh/control-plane/nest-cluster-worker.js',
@@ -86,6 +86,17 @@ export async function bundlePrograms(): Promise<string> {
   return folder;
 }
 
+/** `protocol` is the file of a mutant. */
+function bundleDays(outdir: string, protocol?: string): Promise<void> {
+  // Nest loads these only for an application that listens.
+  const servers = ['microservices', 'websockets', 'platform-express'].map((name) => `@nestjs/${name}`);
+  return writeBundles(outdir, [...MISSING, ...DRIVERS, ...servers], {
+    entryPoints: ['test/days/dist/real/node.js', ...WORKERS],
+    plugins: [usualRequire, ownFiles(root)],
+    ...(protocol && { alias: { '@nest-cluster/protocol': protocol } }),
+  });
+}
+
 function bundleNodes(checkout: string, outdir: string, entryPoints: string[]): Promise<void> {
   return writeBundles(outdir, [...MISSING, ...DRIVERS], {
     entryPoints,
@@ -126,8 +137,10 @@ async function replaceFile(path: string, contents: string | Uint8Array): Promise
 }
 
 // node scripts/bundle-programs.ts <program in the folder of a release>
+// node scripts/bundle-programs.ts --days <folder> [<mutant of the protocol>]
 if (import.meta.main) {
-  const [, , program = ''] = process.argv;
+  const [, , program = '', outdir = '', protocol] = process.argv;
   const release = dirname(program);
-  await bundleNodes(release, join(release, 'bundle'), [program]);
+  if (program === '--days') await bundleDays(outdir, protocol);
+  else await bundleNodes(release, join(release, 'bundle'), [program]);
 }

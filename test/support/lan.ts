@@ -57,8 +57,15 @@ export class HostNode {
   }
 }
 
+/** Runs several commands of `ip` in one process. */
+function ipInside(space: string, ...commands: string[]): void {
+  execFileSync('ip', ['-n', space, '-batch', '-'], { input: commands.join('\n'), stdio: 'pipe' });
+}
+
 export class Lan {
-  private readonly id = `nc${process.pid.toString(36)}`;
+  private static count = 0;
+  private readonly id = `nc${process.pid.toString(36)}.${++Lan.count}`;
+  private size = 0;
   private readonly nodes: HostNode[] = [];
   private readonly folders: string[] = [];
 
@@ -68,62 +75,47 @@ export class Lan {
 
   /** `nat`: the first address of every host, in a network of its own, as virtual machines have it. */
   constructor(
-    private readonly size: number,
-    nat?: string,
+    size: number,
+    private readonly nat?: string,
   ) {
     ip('netns', 'add', this.bridge);
-    for (const name of ['br0', 'br1']) {
-      ip(
-        '-n',
-        this.bridge,
-        'link',
-        'add',
-        name,
-        'type',
-        'bridge',
-        'mcast_snooping',
-        '0',
-        'forward_delay',
-        '0',
+    ipInside(
+      this.bridge,
+      ...['br0', 'br1'].map((name) => `link add ${name} up type bridge mcast_snooping 0 forward_delay 0`),
+    );
+    this.addHosts(size);
+  }
+
+  /** Adds the hosts that are missing up to this one. */
+  addHosts(last: number): void {
+    const { bridge, nat } = this;
+    while (this.size < last) {
+      const host = ++this.size;
+      ip('netns', 'add', this.space(host));
+      ipInside(
+        this.space(host),
+        'link set lo up',
+        ...(nat ? ['link add nat0 type bridge', `addr add ${nat}/24 dev nat0`, 'link set nat0 up'] : []),
+        `link add eth0 type veth peer name p${host} netns ${bridge}`,
+        `addr add ${this.addressOf(host)}/24 broadcast 10.77.0.255 dev eth0`,
+        'link set eth0 up',
       );
-      ip('-n', this.bridge, 'link', 'set', name, 'up');
+      ipInside(bridge, `link set p${host} master br0 up`);
     }
-    for (let host = 1; host <= size; host++) {
-      const space = this.space(host);
-      ip('netns', 'add', space);
-      ip('-n', space, 'link', 'set', 'lo', 'up');
-      if (nat !== undefined) {
-        ip('-n', space, 'link', 'add', 'nat0', 'type', 'bridge');
-        ip('-n', space, 'addr', 'add', `${nat}/24`, 'dev', 'nat0');
-        ip('-n', space, 'link', 'set', 'nat0', 'up');
-      }
-      ip(
-        '-n',
-        space,
-        'link',
-        'add',
-        'eth0',
-        'type',
-        'veth',
-        'peer',
-        'name',
-        `p${host}`,
-        'netns',
-        this.bridge,
-      );
-      ip('-n', this.bridge, 'link', 'set', `p${host}`, 'master', 'br0', 'up');
-      ip('-n', space, 'addr', 'add', `${this.addressOf(host)}/24`, 'broadcast', '10.77.0.255', 'dev', 'eth0');
-      ip('-n', space, 'link', 'set', 'eth0', 'up');
-    }
+  }
+
+  /** Runs Node on a host, with a channel for messages and no output. */
+  fork(host: number, args: readonly string[], env: Readonly<Record<string, string>>): ChildProcess {
+    this.addHosts(host);
+    return this.spawnNode(host, args, env, 'ignore');
   }
 
   /** Starts a node on a host. The default program only reports its events. */
   start(host: number, name: string, env: Readonly<Record<string, string>>, program = PROGRAM): HostNode {
-    const child = spawn('ip', ['netns', 'exec', this.space(host), process.execPath, program], {
-      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      env: { PATH: process.env['PATH'] ?? '', CLUSTER_NODE_NAME: name, ...env },
-    });
-    const node = new HostNode(name, child);
+    const node = new HostNode(
+      name,
+      this.spawnNode(host, [program], { CLUSTER_NODE_NAME: name, ...env }, 'pipe'),
+    );
     this.nodes.push(node);
     return node;
   }
@@ -179,6 +171,26 @@ export class Lan {
     }
   }
 
+  /** The bridge drops all packets between these pairs of hosts, and a share of the others. Each call replaces the last one. */
+  filterPackets(cuts: readonly (readonly [number, number])[], lossPercent: number): void {
+    const ways = cuts.flatMap(([a, b]) => [`"p${a}" . "p${b}"`, `"p${b}" . "p${a}"`]);
+    const rules = [
+      'flush ruleset',
+      'add table bridge cuts',
+      'add chain bridge cuts passing { type filter hook forward priority 0 ; }',
+      ...(ways.length > 0 ? [`add rule bridge cuts passing iifname . oifname { ${ways.join()} } drop`] : []),
+      ...(lossPercent > 0
+        ? [`add rule bridge cuts passing numgen random mod 100 < ${lossPercent} drop`]
+        : []),
+    ];
+    ip('netns', 'exec', this.bridge, 'nft', rules.join(';'));
+  }
+
+  /** Resets the TCP connections of a host. */
+  breakConnections(host: number): void {
+    ip('netns', 'exec', this.space(host), 'ss', '--kill', '--tcp', 'state', 'established');
+  }
+
   /** Repairs all links. */
   mendLinks(): void {
     for (let host = 1; host <= this.size; host++) this.nft(host, 'flush', 'ruleset');
@@ -213,6 +225,18 @@ export class Lan {
     for (let host = 1; host <= this.size; host++) ip('netns', 'del', this.space(host));
     ip('netns', 'del', this.bridge);
     for (const folder of this.folders) rmSync(folder, { recursive: true });
+  }
+
+  private spawnNode(
+    host: number,
+    args: readonly string[],
+    env: Readonly<Record<string, string>>,
+    output: 'pipe' | 'ignore',
+  ): ChildProcess {
+    return spawn('ip', ['netns', 'exec', this.space(host), process.execPath, ...args], {
+      stdio: ['ignore', output, output, 'ipc'],
+      env: { PATH: process.env['PATH'] ?? '', ...env },
+    });
   }
 
   /** Drops on arrival. If the sending kernel dropped them, the sender would notice. */

@@ -11,6 +11,7 @@ import { defineCatalog } from './catalog.js';
 import { ChoreCalls, clearTimers, defineChores } from './chores.js';
 import { defineAlerts, defineJobs, keepsRuns } from './jobs.js';
 import { defineListeners } from './listeners.js';
+import { MeshCalls } from './calls/mesh-calls.js';
 import { Runs } from './runs.js';
 import { DEPARTMENTS, Shop } from './shop.js';
 import { WORLD, type Surroundings } from './surroundings.js';
@@ -51,6 +52,7 @@ export class Application {
       Shop,
       ...DEPARTMENTS,
       ...(hasOffice(world.story.setup) ? [OfficeCalls] : []),
+      ...(world.story.setup.mesh ? [MeshCalls] : []),
       // The shop is watched while its hooks still run.
       { provide: 'watch', inject: [Shop], useFactory: (shop: Shop) => void (this.shop = shop) },
       defineAlerts(world),

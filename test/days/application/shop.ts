@@ -8,6 +8,7 @@ import { DataCalls } from './calls/data-calls.js';
 import { JobCalls } from './calls/job-calls.js';
 import { LeaderCalls } from './calls/leader-calls.js';
 import { LockCalls } from './calls/lock-calls.js';
+import { MeshCalls } from './calls/mesh-calls.js';
 import { OfficeCalls } from './calls/office-calls.js';
 import { CatalogCalls } from './catalog.js';
 import { ChoreCalls } from './chores.js';
@@ -40,7 +41,7 @@ export class Shop {
   async answer(call: Call): Promise<void> {
     const { note } = this.world;
     const type =
-      [...DEPARTMENTS, OfficeCalls, ChoreCalls, CatalogCalls].find(
+      [...DEPARTMENTS, OfficeCalls, ChoreCalls, CatalogCalls, MeshCalls].find(
         ({ prototype }) => call.verb in prototype,
       ) ?? call.verb;
     const department = this.providers.get<object, Record<Verb, (call: Call) => unknown>>(type);

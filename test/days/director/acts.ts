@@ -5,6 +5,7 @@ import { hasEngine, type Act, type Change, type Ending, type Story, type Target 
 import { rushCatalog, spoilItem } from './catalog.js';
 import type { Faults } from './faults.js';
 import type { Fleet, Replica } from './fleet.js';
+import { MeshActs } from './mesh-acts.js';
 import type { Users } from './users.js';
 
 type ActOf<Type extends Act['type']> = Extract<Act, { type: Type }>;
@@ -16,6 +17,7 @@ const FLUSH_MS = 50;
 export class Acts {
   /** No user calls before this time. */
   quietUntil = 0;
+  private readonly mesh: MeshActs;
 
   constructor(
     private readonly stage: Stage,
@@ -23,7 +25,9 @@ export class Acts {
     private readonly users: Users,
     private readonly faults: Faults,
     private readonly story: Story,
-  ) {}
+  ) {
+    this.mesh = new MeshActs(stage, fleet, users);
+  }
 
   async perform(act: Act): Promise<void> {
     const { meanwhile = [] } = act;
@@ -82,6 +86,8 @@ export class Acts {
         return spoilItem(stage, users, act);
       case 'poison':
         return this.schedulePoison(ms);
+      case 'mesh':
+        return this.mesh.carryOut(act);
       default:
         return this.faults.begin(act);
     }

@@ -19,6 +19,8 @@ const FAILING_MS = 320_000;
 const UNRECORDED = { withinMs: 500, openMs: 95_000 };
 const MORNING_MAX_MS = 30_000;
 const REVIEW_MS = 5_000;
+/** Real time is dear. So the users of a written mesh call more often, and its evening keeps to the times of a mesh. */
+const BRISK = { callMs: 300, reviewMs: 1_000, openMs: 20_000 };
 const DISABLED_MS = 30_000;
 const LAST_DEPLOY: Act = {
   type: 'deploy',
@@ -57,7 +59,7 @@ export class Day {
         await this.acts.perform(act);
         await this.stage.wait(act.thenMs);
       }
-      await this.spendEvening();
+      if (!this.story.lacksEvening) await this.spendEvening();
     } catch (error) {
       this.noteError(error);
     }
@@ -80,7 +82,7 @@ export class Day {
       if (this.phase === 'business' && this.stage.now >= this.acts.quietUntil)
         do this.users.callAny();
         while (this.users.random() < 0.5);
-      await this.stage.wait(STATUS_MS * this.users.random());
+      await this.stage.wait((this.story.setup.mesh ? BRISK.callMs : STATUS_MS) * this.users.random());
     }
   }
 
@@ -132,7 +134,7 @@ export class Day {
       (stage.now >= earliest && isSettled(journal)) || stage.now >= findDeadline();
     do {
       await users.insist('tidy');
-      await stage.wait(REVIEW_MS);
+      await stage.wait(this.story.setup.mesh ? BRISK.reviewMs : REVIEW_MS);
       await Promise.all(fleet.replicas.map((replica) => users.insist('listRoom', replica)));
       // The warning for a removed job may begin during the audit, and the operator must then get to act on it.
       if (isOver())
@@ -153,6 +155,6 @@ export class Day {
           how === 'vanish' &&
           journal.list('began', pid).some(({ run }) => (ends.get(run) ?? at) >= at - UNRECORDED.withinMs),
       );
-    return exit ? exit.at + UNRECORDED.openMs : 0;
+    return exit ? exit.at + (this.story.setup.mesh ? BRISK : UNRECORDED).openMs : 0;
   }
 }

@@ -61,8 +61,8 @@ export class Fleet {
     return this.replicas.every(({ phase, status }) => phase === 'open' && status?.state === 'green');
   }
 
-  note(fact: Fact, pid = 0): void {
-    this.journal.add({ ...fact, at: this.stage.now, pid });
+  note(fact: Fact, pid = 0, at = this.stage.now): void {
+    this.journal.add({ ...fact, at, pid });
   }
 
   start(
@@ -71,6 +71,7 @@ export class Fleet {
   ): void {
     const { story } = this;
     const pid = ++this.pids;
+    this.hosts = Math.max(this.hosts, host);
     // Only a job that an API disables needs a base name for each kind of process.
     const base = story.setup.api !== 'disablesJobs' ? 'shop' : isApi ? 'api' : 'worker';
     const name = `${base}-${story.setup.keepsNames ? 1 : pid}@host${host}`;

@@ -1,6 +1,6 @@
 /** What was acknowledged is there: in a store that has become ready, under a lock, in a session, and on all nodes in the evening. */
 import { hasEngine } from '../story/story.js';
-import { isSteady } from './calm.js';
+import { isCalm, isSteady } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal, type Request } from './journal.js';
 
@@ -102,6 +102,13 @@ export function* findDifferentCopies(journal: Journal): Findings {
     .flat()
     .find((each) => each.startsWith('set-') && !copies.every((keys) => keys.includes(each)));
   if (key) yield { fault: 'stores or their subscribers differ in the evening', evidence: { key } };
+}
+
+/** A write whose answer was lost may reach an engine twice (S6). */
+export function* findRepeatedWrites(journal: Journal): Findings {
+  for (const echo of journal.list('echoed'))
+    if (!hasEngine(journal.story.setup) || isCalm(journal, echo.at, echo.at))
+      yield { fault: 'a subscriber gets a write twice', evidence: echo };
 }
 
 function listCached(journal: Journal): Set<string> {

@@ -21,6 +21,7 @@ import {
   findDifferentCopies,
   findLostWrites,
   findOutdatedValues,
+  findRepeatedWrites,
   findUnclearedValues,
   findWrongCounts,
   findWrongSessions,
@@ -54,6 +55,13 @@ import {
   findUnboundRuns,
   findUnreadWrites,
 } from './runs.js';
+import {
+  findCauselessLosses,
+  findCrossedJots,
+  findUnreportedSplits,
+  findWrongJots,
+  findWrongMinorities,
+} from './splits.js';
 import { findBrokenPostponements, findHeldUpTenants } from './tenants.js';
 import { findOvertakenWrites, findWrongExpiries } from './tickets.js';
 import { findDisabledRuns, findLostTicks, findPausedRuns, findRepeatedTicks } from './ticks.js';
@@ -106,6 +114,10 @@ const WRONGS = [
   findOutdatedValues,
   findUnclearedValues,
   findDifferentCopies,
+  findRepeatedWrites,
+  findCrossedJots,
+  findWrongMinorities,
+  findCauselessLosses,
   findRepeatedEvents,
   findFailedCalls,
   findWrongMessages,
@@ -127,6 +139,8 @@ const DEBTS = [
   findEndedWork,
   findWrongMembers,
   findWrongGroups,
+  findWrongJots,
+  findUnreportedSplits,
   findOpenCalls,
   findIgnoredRequests,
   findEndedPoll,

@@ -1,4 +1,4 @@
-/** The application as a real process. Its argument is its `Launch`, and `CLUSTER_ENGINE` names its server. */
+/** The application as a real process. Its argument is its `Launch`, and its variables name its server or its mesh. */
 import { setTimeout } from 'node:timers/promises';
 import { Application } from '../application/application.js';
 import type { Fact, Launch, Order } from '../story/notes.js';

@@ -1,5 +1,6 @@
 /** How real processes reach each other: as a mesh, or through an engine. */
 import type { ChildProcess } from 'node:child_process';
+import type { Sides } from '../story/mesh-story.js';
 import type { Launch } from '../story/notes.js';
 import type { Ending, Outage } from '../story/story.js';
 
@@ -16,5 +17,6 @@ export interface Wiring {
   plugIn(program: string, launch: Launch): Plug;
   slowDown(latencyMs: number, ms: number): void;
   disturbStorage(how: Outage, ms: number): void;
+  split?(sides: Sides): void;
   close(): Promise<void>;
 }

@@ -1,4 +1,5 @@
 /** What the application is told in a day, and what it and its platform write down. The ledger reads nothing else. */
+import type { MeshFact, MeshVerb } from './mesh-story.js';
 import type { Act, Ending, Job, Story, Trouble } from './story.js';
 
 /** The status of a process is at most this old. */
@@ -45,7 +46,8 @@ export type JobVerb =
   'schedule' | 'cancel' | 'declare' | 'startPoll' | 'runNow' | 'pause' | 'resume' | 'tidy' | 'review';
 export type OfficeVerb = 'route' | 'inspect' | 'blunder';
 export type CatalogVerb = 'stock' | 'discard' | 'lend' | 'leaflet';
-export type Verb = 'order' | CatalogVerb | OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
+export type Verb =
+  'order' | MeshVerb | CatalogVerb | OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
 
 export interface Call {
   readonly id: number;
@@ -81,9 +83,10 @@ export type Right = 'feed' | 'prices' | 'wallet' | 'import' | `export ${number}`
 /** Leader-only work: a `@Cron()`, an `@Interval()`, a task, a handler of the loss, and listeners for the store and for nodes. */
 export type Chore = 'chime' | 'round' | 'task' | 'farewell' | 'shipment' | 'takeover';
 
-export type Disturbance = 'cut' | 'link' | 'late' | 'flap' | 'block' | 'slow' | 'outage';
+export type Disturbance = 'cut' | 'link' | 'late' | 'flap' | 'block' | 'slow' | 'outage' | 'split' | 'wipe';
 
 export type Fact =
+  | MeshFact
   | { readonly type: 'morning' | 'evening' | 'opened' | 'stopping' }
   | ({ readonly type: 'act'; readonly deed: Act['type'] } & Pick<Act, 'ms'>)
   | ({ readonly type: 'launched' } & Pick<Launch, 'name' | 'isApi'> & Code)
@@ -98,6 +101,8 @@ export type Fact =
   | { readonly type: 'checked'; readonly cause: string; readonly keys: readonly string[] }
   /** A node has heard of a rule that it does not have. */
   | { readonly type: 'lacked'; readonly key: string; readonly since: number }
+  /** A subscriber has got the only write of a key again. */
+  | { readonly type: 'echoed'; readonly key: string }
   | { readonly type: 'led'; readonly token: number }
   | { readonly type: 'balanced'; readonly token: number; readonly since: number }
   | { readonly type: 'aborted'; readonly run: string; readonly code: string }

@@ -1,4 +1,5 @@
-/** Where a day takes place: in virtual time, or with real processes and a real server. */
+/** Where a day takes place: in virtual time, or with real processes and a real server or network. */
+import type { Sides } from './mesh-story.js';
 import type { Launch, Note, Order } from './notes.js';
 import type { Ending, Outage } from './story.js';
 
@@ -22,6 +23,8 @@ export interface Stage {
   slowDown(latencyMs: number, ms: number): void;
   /** Disturbs the engine, or the disks of a mesh. No stored data is lost. */
   disturbStorage(how: Outage, ms: number): void;
+  /** Replaces the last split. Only a real mesh can do that. */
+  split?(sides: Sides): void;
   /** Steps the clock of one machine, or of all. Only virtual time can do that. */
   stepClock?(byMs: number, host?: number): void;
   /** Returns a function that makes the engine lose all writes from now on. */

@@ -1,4 +1,5 @@
 /** All that decides a day: the setup, the parts of the application, and what happens to it. It is plain data. */
+import type { MeshDeed, MeshSetup } from './mesh-story.js';
 
 export const BACKENDS = ['mesh', 'disks', 'engine', 'indexed'] as const;
 export type Backend = (typeof BACKENDS)[number];
@@ -68,6 +69,7 @@ export interface Setup {
   readonly hookMs: number;
   /** The day begins with nodes of the former release, and each deploy changes between that and this build. */
   readonly isUpdate: boolean;
+  readonly mesh?: MeshSetup;
   /** The day has a catalog with a leader-only listener, and little else. */
   readonly catalog?: {
     /** The longest duration of a call of that listener. */
@@ -90,6 +92,7 @@ export type Trouble = 'throw' | 'hang' | 'linger' | 'break';
 export type Harm = 'crash' | 'block';
 
 export type Deed =
+  | MeshDeed
   | { readonly type: 'cut'; readonly who: Target; readonly isSilent: boolean }
   | { readonly type: 'block' | 'flap' | 'link' | 'late' | 'crash'; readonly who: Target }
   | { readonly type: 'rush'; readonly count: number }
@@ -124,6 +127,8 @@ export interface Story {
   readonly recipes: readonly Recipe[];
   readonly options: JobOptions;
   readonly setup: Setup;
+  /** The day ends after its acts, because a faulty build may never catch up. */
+  readonly lacksEvening?: boolean;
 }
 
 export function hasEngine({ backend }: Pick<Setup, 'backend'>): boolean {
@@ -156,13 +161,17 @@ export function chimeMsOf({ periodMs }: Setup): number {
 
 export function describeFields(fields: object): string {
   return Object.entries(fields)
-    .map(([key, value]) => `${key}=${String(value)}`)
+    .map(([key, value]) => `${key}=${key === 'sides' ? JSON.stringify(value) : String(value)}`)
     .join(' ');
 }
 
 export function describeStory({ setup, recipes, options, acts }: Story): string[] {
   return [
-    describeFields({ ...setup, catalog: setup.catalog && describeFields(setup.catalog) }),
+    describeFields({
+      ...setup,
+      catalog: setup.catalog && describeFields(setup.catalog),
+      ...(setup.mesh && { mesh: describeFields(setup.mesh) }),
+    }),
     `with ${recipes.join(', ')} ${describeFields(options)}`,
     ...acts.flatMap(({ type, meanwhile = [], ...fields }, index) => [
       `${index + 1}. ${type} ${describeFields(fields)}`,

@@ -1,23 +1,17 @@
 /** A deploy on separate hosts under load. `test/long/cluster/deploys.spec.ts` has further ones. */
-import { hostsOf } from '../../support/deploy-hosts.js';
-import { Deployment } from '../../support/deployment.js';
-import { Lan } from '../../support/lan.js';
+import { heal, playOnMesh, reach, split, start, stop, work, writeMeshStory } from '../../support/mesh-days.js';
+import { expectWorkDone } from '../../support/real-days.js';
 
 it('V2, V4, V6: without a size, new nodes wait for old ones that they cannot reach, and the last of them has everything', async () => {
-  const lan = new Lan(4);
-  const nodes = new Deployment(hostsOf(lan), {});
-  try {
-    await nodes.add(1, 2);
-    lan.split([3, 4]);
-    nodes.start(3, 4);
-    await nodes.until(3, 'waits', ({ warnings }) => warnings.includes('CLUSTER_FOUNDING_WAITS'));
-    lan.heal();
-    await nodes.verify();
-    await nodes.stop('SIGTERM', 1, 2, 3);
-    await nodes.verify();
-    expect([...nodes.losses]).toEqual([]);
-  } finally {
-    await nodes.close();
-    await lan.close();
-  }
+  const story = writeMeshStory(
+    { size: 2, mesh: { strategy: 'file' } },
+    work(1, 2),
+    split([1, 2], [3, 4]),
+    start(3, 4),
+    reach('CLUSTER_FOUNDING_WAITS', 3),
+    heal(),
+    work(3, 4),
+    stop(1, 2, 3),
+  );
+  expectWorkDone(await playOnMesh('late-meeting', story));
 });

@@ -148,9 +148,13 @@ export class DataCalls implements Record<DataVerb, (call: Call) => unknown> {
   private followEntries(): void {
     if (!this.world.story.recipes.includes('entries')) return;
     this.followed = new Set(this.store.keys('set-*'));
+    const written = new Set<string>();
     this.store.subscribe('set-*', (event) => {
-      if (event.type === 'storeWritten') this.followed.add(event.key);
-      else if (event.type === 'storeDeleted') this.followed.delete(event.key);
+      if (event.type === 'storeWritten') {
+        if (written.has(event.key)) this.world.note({ type: 'echoed', key: event.key });
+        for (const keys of [written, this.followed]) keys.add(event.key);
+      } else if (event.type === 'storeDeleted')
+        for (const keys of [written, this.followed]) keys.delete(event.key);
     });
   }
 }
