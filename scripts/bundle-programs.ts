@@ -46,10 +46,10 @@ const DRIVERS = ['pg', 'postgres', 'ioredis', 'redis', '@nats-io'];
  * Core finds the package of an engine and its own worker at run time. Without this plugin, it would load a second copy of itself and of
  * Nest, and a release would run without its worker.
  */
-const ownFiles = (checkout: string): Plugin => ({
+const ownFiles = (checkout: string, packages = ['postgres', 'redis', 'nats', 'etcd']): Plugin => ({
   name: 'own-files',
   setup(bundler) {
-    const engines = ['postgres', 'redis', 'nats', 'etcd'].map(
+    const engines = packages.map(
       (name) =>
         `packageName === '@nest-cluster/${name}' ? require(${JSON.stringify(join(checkout, 'libs', name, 'dist/index.js'))}) : `,
     );
@@ -89,10 +89,11 @@ export async function bundlePrograms(): Promise<string> {
 /** `protocol` is the file of a mutant. */
 function bundleDays(outdir: string, protocol?: string): Promise<void> {
   // Nest loads these only for an application that listens.
-  const servers = ['microservices', 'websockets', 'platform-express'].map((name) => `@nestjs/${name}`);
+  const servers = ['websockets', 'platform-express'].map((name) => `@nestjs/${name}`);
   return writeBundles(outdir, [...MISSING, ...DRIVERS, ...servers], {
     entryPoints: ['test/days/dist/real/node.js', ...WORKERS],
-    plugins: [usualRequire, ownFiles(root)],
+    plugins: [usualRequire, ownFiles(root, ['redis', 'disk'])],
+    minifyWhitespace: true,
     ...(protocol && { alias: { '@nest-cluster/protocol': protocol } }),
   });
 }

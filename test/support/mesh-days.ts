@@ -4,11 +4,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Journal } from '../days/ledger/journal.js';
+import { describeFaults } from '../days/ledger/ledger.js';
 import { MeshWiring } from '../days/real/mesh-wiring.js';
 import type { Condition, MeshSetup, MeshStep } from '../days/story/mesh-story.js';
 import type { Act, Setup, Story } from '../days/story/story.js';
+import { MUTANTS } from '../simulator/mutants/index.js';
 import type { Mutant } from '../simulator/mutants/mutant.js';
-import { buildMutant } from '../simulator/mutation.js';
+import { buildMutant } from '../simulator/mutants/mutation.js';
 import { Lan } from './lan.js';
 import { startLeaseHost, type LeaseHost } from './lease-host.js';
 import { playStory, writeStory } from './real-days.js';
@@ -19,8 +21,17 @@ const CACHE = join(ROOT, 'node_modules/.cache');
 /** How long a step may take, with time for the start of processes on a busy machine. */
 const PATIENCE_MS = 60_000;
 const SERVER_HOST = 1;
+/** A start takes a second of a core, and the nodes of further stories would lose their leases meanwhile. */
+const STORIES_MAX = 3;
+
+interface Extras {
+  readonly mutant?: Mutant;
+  /** A Redis server that no fault hits keeps the lease. */
+  readonly hasLeaseHost?: boolean;
+}
 
 const bundles = new Map<Mutant | undefined, Promise<string>>();
+const playing = new Set<Promise<unknown>>();
 const folders: string[] = [];
 
 afterAll(() => folders.forEach((folder) => rmSync(folder, { recursive: true })));
@@ -31,12 +42,12 @@ export function writeMeshStory(
   ...acts: readonly Act[]
 ): Story {
   return {
-    ...writeStory({ backend: 'mesh', seed: 4, periodMs: 1_000, ...setup }, ...acts),
+    ...writeStory({ backend: 'mesh', seed: 4, ...setup }, ...acts),
     recipes: ['report', 'feed', 'counter', 'entries', 'wallet', 'messages'],
   };
 }
 
-export const step = (fields: MeshStep, thenMs = 0): Act => ({
+const step = (fields: MeshStep, thenMs = 0): Act => ({
   type: 'mesh',
   ...fields,
   ms: PATIENCE_MS,
@@ -47,11 +58,18 @@ export const heal = (thenMs = 0): Act => step({ step: 'split', sides: [] }, then
 export const start = (...hosts: number[]): Act => step({ step: 'start', hosts });
 export const stop = (...hosts: number[]): Act => step({ step: 'stop', hosts });
 export const kill = (...hosts: number[]): Act => step({ step: 'kill', hosts });
+export const vanish = (...hosts: number[]): Act => step({ step: 'vanish', hosts });
 export const reach = (condition: Condition, ...hosts: number[]): Act =>
   step({ step: 'await', hosts, condition });
 /** Waits until a plain write, a conditional write and a lock have succeeded on each of these hosts. */
 export const work = (...hosts: number[]): Act =>
   step({ step: 'insist', hosts, verbs: ['set', 'count', 'deposit'] });
+
+/** Each of these hosts gets so many calls at once. */
+export const call = (verb: 'set' | 'jot', count: number, ...hosts: number[]): Act =>
+  step({ step: 'call', hosts, verb, count }, 500);
+export const operate = (verb: 'merge' | 'keep' | 'recover', host: number): Act =>
+  step({ step: 'insist', hosts: [host], verbs: [verb] });
 
 /** Each cause of a loss that a node has reported. */
 export function listLosses(journal: Journal): string[] {
@@ -72,11 +90,19 @@ export function bundleNode(mutant?: Mutant): Promise<string> {
   });
 }
 
-/** With `hasLeaseHost`, a Redis server that no fault hits keeps the lease. */
-export async function playOnMesh(
+/** Waits until fewer than `STORIES_MAX` others are under way. */
+export async function playOnMesh(name: string, story: Story, extras: Extras = {}): Promise<Journal> {
+  while (playing.size >= STORIES_MAX) await Promise.race(playing);
+  const journal = playInNamespaces(name, story, extras);
+  const over: Promise<unknown> = Promise.allSettled([journal]).then(() => playing.delete(over));
+  playing.add(over);
+  return journal;
+}
+
+async function playInNamespaces(
   name: string,
   story: Story,
-  { mutant, hasLeaseHost = false }: { readonly mutant?: Mutant; readonly hasLeaseHost?: boolean } = {},
+  { mutant, hasLeaseHost }: Extras,
 ): Promise<Journal> {
   const program = await bundleNode(mutant);
   const lan = new Lan(SERVER_HOST);
@@ -88,4 +114,13 @@ export async function playOnMesh(
     await server?.close();
     await lan.close();
   }
+}
+
+/** Plays the first acts of a story with the simulator's mutant of that name, and resolves with all that the ledger finds. */
+export async function judgeMutant(fault: string, story: Story, acts: readonly Act[]): Promise<string> {
+  const mutant = MUTANTS.find((each) => each.fault === fault);
+  if (mutant === undefined) throw new Error(`no mutant has the fault: ${fault}`);
+  return describeFaults(await playOnMesh(fault, { ...story, acts, lacksEvening: true }, { mutant })).join(
+    '\n',
+  );
 }

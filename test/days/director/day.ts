@@ -20,7 +20,7 @@ const UNRECORDED = { withinMs: 500, openMs: 95_000 };
 const MORNING_MAX_MS = 30_000;
 const REVIEW_MS = 5_000;
 /** Real time is dear. So the users of a written mesh call more often, and its evening keeps to the times of a mesh. */
-const BRISK = { callMs: 300, reviewMs: 1_000, openMs: 20_000 };
+const BRISK = { callMs: 500, reviewMs: 1_000, openMs: 20_000 };
 const DISABLED_MS = 30_000;
 const LAST_DEPLOY: Act = {
   type: 'deploy',

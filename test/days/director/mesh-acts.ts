@@ -104,7 +104,8 @@ export class MeshActs {
     if (phase !== 'open' || status === undefined) return false;
     switch (condition) {
       case 'green':
-        return status.state === 'green';
+      case 'red':
+        return status.state === condition;
       case 'apart':
         return this.isApart(replica);
       case 'leading':

@@ -77,6 +77,8 @@ export class MeshWiring implements Wiring {
         if (how !== 'vanish') return;
         this.vanished.add(machine);
         this.update();
+        // The kernel would deliver what the process has sent as soon as the machine is back.
+        this.network.breakConnections(machine);
       },
     };
   }

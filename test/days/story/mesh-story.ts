@@ -19,7 +19,7 @@ export type Sides = readonly (readonly number[])[];
 export type MeshVerb = 'jot' | 'merge' | 'keep' | 'recover';
 
 /** `apart`: the node has declared all those down that it cannot reach. `leading` holds for one of the hosts, while all others step down. */
-export type Condition = 'green' | 'apart' | 'leading' | 'following' | WarningCode;
+export type Condition = 'green' | 'red' | 'apart' | 'leading' | 'following' | WarningCode;
 
 export type MeshStep =
   /** It lasts until the next one. No sides heal the network. */

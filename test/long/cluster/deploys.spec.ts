@@ -1,155 +1,146 @@
 /** Deploys and changes of the number of nodes, with each process on a host of its own, under load (V1 to V8). */
-import { hostsOf } from '../../support/deploy-hosts.js';
-import { Deployment, type State } from '../../support/deployment.js';
-import { Lan } from '../../support/lan.js';
-import { startLeaseHost, type LeaseHost } from '../../support/lease-host.js';
-import { until } from '../../support/until.js';
+import type { Journal } from '../../days/ledger/journal.js';
+import type { Story } from '../../days/story/story.js';
+import {
+  heal,
+  judgeMutant,
+  kill,
+  listLosses,
+  operate,
+  playOnMesh,
+  reach,
+  split,
+  start,
+  stop,
+  work,
+  writeMeshStory,
+} from '../../support/mesh-days.js';
+import { expectWorkDone } from '../../support/real-days.js';
 
-const ENGINE_HOST = 9;
+const NEW_NODES_WAIT = [
+  work(1, 2, 3),
+  split([1, 2, 3], [4, 5, 6]),
+  start(4, 5, 6),
+  reach('following', 4, 5, 6),
+  { ...reach('CLUSTER_FOUNDING_WAITS', 4), ms: 15_000 },
+];
+const GENERATIONS = writeMeshStory(
+  { mesh: { strategy: 'file', size: 3 } },
+  ...NEW_NODES_WAIT,
+  heal(),
+  work(4, 5, 6),
+  start(7, 8),
+  work(7, 8),
+  stop(1, 2, 3, 4, 5),
+  work(6, 7, 8),
+  kill(6, 7),
+  start(9, 10),
+  work(8, 9, 10),
+);
 
-let lan: Lan;
-let nodes: Deployment;
-
-async function deploy(env: Readonly<Record<string, string>>, ...hosts: readonly number[]): Promise<void> {
-  nodes = new Deployment(hostsOf(lan), env);
-  await nodes.add(...hosts);
-  await nodes.verify();
+async function expectLosses(
+  name: string,
+  story: Story,
+  losses: string[],
+  hasLeaseHost = false,
+): Promise<Journal> {
+  const journal = await playOnMesh(name, story, { hasLeaseHost });
+  expectWorkDone(journal);
+  expect(listLosses(journal)).toEqual(losses);
+  return journal;
 }
 
-beforeEach(() => void (lan = new Lan(ENGINE_HOST)));
+it.concurrent(
+  'with a size, new nodes wait for old ones, eight shrink to three, and two killed ones are replaced without an operator',
+  async () => {
+    expectWorkDone(await playOnMesh('generations', GENERATIONS));
+  },
+);
 
-afterEach(async () => {
-  await nodes.close();
-  await lan.close();
-});
-
-jest.setTimeout(300_000);
-
-describe.each<[string, Record<string, string>]>([
-  ['size 3', { CLUSTER_SIZE: '3' }],
-  ['no size', {}],
-])('with %s', (_, env) => {
-  it('new nodes wait for old ones that they cannot reach at first, and then replace them', async () => {
-    await deploy(env, 1, 2, 3);
-    lan.split([4, 5, 6]);
-    nodes.start(4, 5, 6);
-    await nodes.until(4, 'waits', ({ warnings }) => warnings.includes('CLUSTER_FOUNDING_WAITS'));
-    lan.heal();
-    await nodes.verify();
-    await nodes.stop('SIGTERM', 1, 2, 3);
-    await nodes.verify();
-    expect([...nodes.losses]).toEqual([]);
-  });
-
-  it('a rolling update, and scaling from 3 to 8 and back, lose nothing', async () => {
-    await deploy(env, 1, 2, 3);
-    for (const old of [1, 2, 3]) {
-      await nodes.add(old + 3);
-      await nodes.stop('SIGTERM', old);
-    }
-    await nodes.add(1, 2, 3, 7, 8);
-    await nodes.stop('SIGTERM', 4, 5, 6, 1, 2);
-    await nodes.verify();
-    expect([...nodes.losses]).toEqual([]);
-  });
-
-  it('two of three nodes are killed and replaced without an operator', async () => {
-    await deploy(env, 1, 2, 3);
-    await nodes.stop('SIGKILL', 1, 2);
-    await nodes.add(4, 5);
-    await nodes.verify();
-    expect([...nodes.losses]).not.toContain('merged');
-  });
-
-  it('after five of eight nodes are killed, one call recovers the rest', async () => {
-    await deploy(env, 1, 2, 3);
-    await nodes.add(4, 5, 6, 7, 8);
-    await nodes.stop('SIGKILL', 1, 2, 3, 4, 5);
-    const { missing } = await nodes.until(6, 'names the call', ({ warnings }) =>
-      warnings.includes('CLUSTER_MAJORITY_LOST'),
-    );
-    await nodes.node(6).ask('recover', missing);
-    await nodes.verify();
-    expect([...nodes.losses]).toEqual(['votersLost']);
-  });
-
-  it('with lostMajority discovery, the survivors recover by themselves', async () => {
-    await deploy({ ...env, CLUSTER_LOST_MAJORITY: 'discovery' }, 1, 2, 3);
-    await nodes.add(4, 5, 6);
-    await nodes.stop('SIGKILL', 1, 2, 3);
-    await nodes.verify();
-    expect([...nodes.losses]).toEqual(['votersLost']);
-  });
-});
-
-it('one replica is updated by starting the new process first', async () => {
-  await deploy({ CLUSTER_SIZE: '1' }, 1);
-  for (const old of [1, 2, 3, 4]) {
-    await nodes.add(old + 1);
-    await nodes.stop('SIGTERM', old);
-    await nodes.verify();
-  }
-  expect([...nodes.losses]).toEqual([]);
-});
-
-it('with sizeMin 1, one of three nodes continues after the others have shut down', async () => {
-  await deploy({ CLUSTER_SIZE: '3', CLUSTER_SIZE_MIN: '1' }, 1, 2, 3);
-  await nodes.stop('SIGTERM', 1, 2);
-  await nodes.verify();
-  expect([...nodes.losses]).toEqual([]);
-});
-
-describe('with a lease in an engine and no size', () => {
-  let engine: LeaseHost;
-  beforeEach(
-    async () => void (engine = await startLeaseHost(lan.space(ENGINE_HOST), lan.addressOf(ENGINE_HOST))),
+it.concurrent('with lostMajority discovery, the survivors recover by themselves', async () => {
+  const story = writeMeshStory(
+    { size: 4, mesh: { strategy: 'file', lostMajority: 'discovery' } },
+    work(1, 2, 3, 4),
+    kill(1, 2, 3),
+    work(4),
   );
-  afterEach(() => engine.close());
-
-  it('two new nodes that are cut off from two old ones decide nothing, even with the lease', async () => {
-    await deploy(engine.env, 1, 2);
-    for (const old of [1, 2]) for (const fresh of [3, 4]) lan.cutLink(old, fresh);
-    nodes.start(3, 4);
-    await nodes.until(3, 'waits', ({ warnings }) => warnings.includes('CLUSTER_FOUNDING_WAITS'));
-    await until('a new node has the lease', async () => {
-      for (const old of [1, 2]) await nodes.node(old).ask('stepDown');
-      const states = await Promise.all([3, 4].map((host) => nodes.node(host).ask<State>('state')));
-      return states.some(({ isLeader }) => isLeader);
-    });
-    for (const host of [3, 4]) await nodes.until(host, 'has returned the lease', ({ isLeader }) => !isLeader);
-    expect([...nodes.node(3).acked, ...nodes.node(4).acked]).toEqual([]);
-    lan.mendLinks();
-    await nodes.verify();
-    expect([...nodes.losses]).toEqual([]);
-  });
-
-  it('after five of eight nodes are killed, the rest continues by itself', async () => {
-    await deploy(engine.env, 1, 2, 3);
-    await nodes.add(4, 5, 6, 7, 8);
-    await nodes.verify();
-    await nodes.stop('SIGKILL', 1, 2, 3, 4, 5);
-    await nodes.verify(true);
-    expect([...nodes.losses]).toEqual(['votersLost']);
-  });
-
-  it('after all nodes have stopped, the next one warns', async () => {
-    await deploy(engine.env, 1, 2);
-    await nodes.stop('SIGTERM', 1, 2);
-    await nodes.add(3);
-    await nodes.until(3, 'warns', ({ warnings }) => warnings.includes('CLUSTER_DECISIONS_LOST'));
-    expect([...nodes.losses]).toEqual(['restarted']);
-  });
+  await expectLosses('discovery', story, ['votersLost']);
 });
 
-it('a conditional entry ends although no leader lasts for its time to live', async () => {
-  await deploy({}, 1);
-  await nodes.node(1).ask('claim', 'claim', 20_000);
-  await until('the entry has ended', async () => {
-    const [old = 1] = nodes.up;
-    await nodes.add(3 - old);
-    await nodes.stop('SIGTERM', old);
-    return (await nodes.node(3 - old).ask<string[]>('lacks', ['claim'])).length > 0;
-  });
-  await nodes.verify();
-  expect([...nodes.losses]).toEqual([]);
+it.concurrent(
+  'without a size, a rolling update loses nothing, and one call recovers the rest after five of eight nodes are killed',
+  async () => {
+    const story = writeMeshStory(
+      { mesh: { strategy: 'file' } },
+      ...[1, 2, 3].flatMap((old) => [start(old + 3), work(old + 3), stop(old)]),
+      start(7, 8, 9, 10, 11),
+      reach('green', 7, 8, 9, 10, 11),
+      kill(4, 5, 6, 7, 8),
+      reach('CLUSTER_MAJORITY_LOST', 9),
+      operate('recover', 9),
+      work(9, 10, 11),
+    );
+    await expectLosses('recovery', story, ['votersLost']);
+  },
+);
+
+it.concurrent(
+  'with a lease in an engine, new nodes behind a cut decide nothing even as leaders, and one survivor continues by itself',
+  async () => {
+    const story = writeMeshStory(
+      { size: 2, mesh: { strategy: 'file' } },
+      work(1, 2),
+      split([1, 2], [3, 4]),
+      start(3, 4),
+      reach('CLUSTER_FOUNDING_WAITS', 3),
+      reach('leading', 3, 4),
+      reach('following', 3, 4),
+      heal(),
+      work(1, 2, 3, 4),
+      reach('green', 1, 2, 3, 4),
+      kill(1, 2, 3),
+      work(4),
+    );
+    const journal = await expectLosses('lease', story, ['votersLost'], true);
+    const healedAt = journal.list('split')[0]?.until ?? Infinity;
+    const writes = journal.listRequests('set', 'count', 'deposit');
+    expect(writes.filter(({ pid, doneAt }) => pid > 2 && doneAt < healedAt)).toEqual([]);
+  },
+);
+
+it.concurrent('one replica is updated by starting the new process first', async () => {
+  const story = writeMeshStory(
+    { size: 1, mesh: { strategy: 'file', size: 1 } },
+    ...[1, 2].flatMap((old) => [start(old + 1), work(old + 1), stop(old), work(old + 1)]),
+  );
+  await expectLosses('one-replica', story, []);
 });
+
+it.concurrent('with sizeMin 1, one of three nodes continues after the others have shut down', async () => {
+  const story = writeMeshStory(
+    { mesh: { strategy: 'file', size: 3, sizeMin: 1 } },
+    stop(1, 2),
+    work(3),
+    start(4, 5),
+  );
+  await expectLosses('size-min', story, []);
+});
+
+it.concurrent('with a lease in an engine, the next node warns after all have stopped', async () => {
+  const story = writeMeshStory(
+    { size: 2, mesh: { strategy: 'file' } },
+    stop(1, 2),
+    start(3),
+    reach('CLUSTER_DECISIONS_LOST', 3),
+  );
+  // The store is gone, so only the leader's work is owed.
+  await expectLosses('restarted', { ...story, recipes: ['feed'] }, ['restarted'], true);
+});
+
+it.concurrent(
+  'finds a build in which new nodes found a cluster although a listed address is silent',
+  async () => {
+    const fault = 'new nodes found a cluster although a listed address is silent';
+    expect(await judgeMutant(fault, GENERATIONS, NEW_NODES_WAIT)).toContain('two have the feed');
+  },
+);

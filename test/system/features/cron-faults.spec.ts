@@ -17,7 +17,7 @@ interface Tick {
 
 const NAMES = ['a@test', 'b@test', 'c@test'];
 const SECOND = 1_000;
-const CLOCK = join(__dirname, '../../chaos/lab/skewed-clock.cjs');
+const CLOCK = join(__dirname, '../../support/skewed-clock.cjs');
 
 describe('scheduled jobs under faults', () => {
   let env: Readonly<Record<string, string>>;
@@ -106,7 +106,7 @@ describe('scheduled jobs under faults', () => {
     try {
       for (const name of NAMES) {
         set(name, 0);
-        const clock = { NODE_OPTIONS: `--require=${CLOCK}`, CHAOS_CLOCK: join(folder, name) };
+        const clock = { NODE_OPTIONS: `--require=${CLOCK}`, CLOCK_OFFSET_FILE: join(folder, name) };
         await start(name, [{ name: 'each', expression: '* * * * * *', missed: 'each' }], clock);
       }
       // By then, each node knows the clocks of the others.

@@ -1,10 +1,10 @@
-// An adjustable wall clock for a process, loaded before the program in each thread. The file in CHAOS_CLOCK
+// An adjustable wall clock for a process, loaded before the program in each thread. The file in CLOCK_OFFSET_FILE
 // contains the offset in milliseconds as a double. It is read on every access, so a change takes effect at
 // once in all threads, even if one of them is blocked.
 'use strict';
 const { openSync, readSync } = require('node:fs');
 
-const path = process.env.CHAOS_CLOCK;
+const path = process.env.CLOCK_OFFSET_FILE;
 if (path) {
   const file = openSync(path, 'r');
   const off = new Float64Array(1);
