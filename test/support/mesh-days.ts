@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import type { Journal } from '../days/ledger/journal.js';
 import { describeFaults } from '../days/ledger/ledger.js';
 import { MeshWiring } from '../days/real/mesh-wiring.js';
-import type { Condition, MeshSetup, MeshStep } from '../days/story/mesh-story.js';
+import type { Condition, MeshSetup, MeshStep, MeshVerb } from '../days/story/mesh-story.js';
 import type { Act, Setup, Story } from '../days/story/story.js';
 import { MUTANTS } from '../simulator/mutants/index.js';
 import type { Mutant } from '../simulator/mutants/mutant.js';
@@ -68,7 +68,7 @@ export const work = (...hosts: number[]): Act =>
 /** Each of these hosts gets so many calls at once. */
 export const call = (verb: 'set' | 'jot', count: number, ...hosts: number[]): Act =>
   step({ step: 'call', hosts, verb, count }, 500);
-export const operate = (verb: 'merge' | 'keep' | 'recover', host: number): Act =>
+export const insist = (verb: MeshVerb | 'set', host: number): Act =>
   step({ step: 'insist', hosts: [host], verbs: [verb] });
 
 /** Each cause of a loss that a node has reported. */

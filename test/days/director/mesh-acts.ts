@@ -67,17 +67,24 @@ export class MeshActs {
   private async end(replicas: readonly Replica[], how: Ending, ms: number): Promise<void> {
     const { stage, fleet } = this;
     const { length } = fleet.replicas;
-    // Nodes that shut down hand their seats to those that stay.
-    if (how === 'stop' ? replicas.length === length : 2 * replicas.length > length)
+    const sides = this.split?.sides ?? [];
+    const left = fleet.replicas.filter(
+      (each) => !replicas.includes(each) && !replicas.some(({ host }) => areApart(sides, host, each.host)),
+    );
+    // Nodes that shut down hand their seats to those that stay, unless a split hinders them.
+    if (
+      how === 'stop'
+        ? left.length === 0 || (this.split && 2 * left.length < length)
+        : 2 * replicas.length > length
+    )
       fleet.note({ type: 'disturbed', how: 'wipe', until: stage.now + ms });
     await Promise.all(replicas.map((replica) => fleet.end(replica, how)));
   }
 
   private async insist(verb: Verb, replica: Replica, ms: number): Promise<void> {
     const { stage, fleet, outcomes } = this;
-    const deadline = stage.now + ms;
     await fleet.waitFor(() => replica.phase === 'open', ms);
-    for (; stage.now < deadline; await stage.wait(RETRY_MS)) {
+    for (const deadline = stage.now + ms; stage.now < deadline; await stage.wait(RETRY_MS)) {
       const id = this.users.call(verb, replica);
       await fleet.waitFor(() => outcomes.has(id), deadline - stage.now);
       if (outcomes.get(id) === 'answered') return;

@@ -3,10 +3,10 @@ import type { Journal } from '../../days/ledger/journal.js';
 import type { Story } from '../../days/story/story.js';
 import {
   heal,
+  insist,
   judgeMutant,
   kill,
   listLosses,
-  operate,
   playOnMesh,
   reach,
   split,
@@ -77,7 +77,7 @@ it.concurrent(
       reach('green', 7, 8, 9, 10, 11),
       kill(4, 5, 6, 7, 8),
       reach('CLUSTER_MAJORITY_LOST', 9),
-      operate('recover', 9),
+      insist('recover', 9),
       work(9, 10, 11),
     );
     await expectLosses('recovery', story, ['votersLost']);

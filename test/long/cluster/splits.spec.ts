@@ -1,11 +1,11 @@
 /** Faults of the network and of processes on a real mesh. The opening of a story also shows that the ledger finds a mutant there. */
-import type { Act } from '../../days/story/story.js';
+import type { Act, Story } from '../../days/story/story.js';
 import {
   call,
   heal,
+  insist,
   judgeMutant,
   listLosses,
-  operate,
   playOnMesh,
   reach,
   split,
@@ -33,7 +33,6 @@ const FAULTS = writeMeshStory(
 
 /** Until it notices the cut, the node takes writes that nobody else gets. */
 const WRITER_DIES_ALONE = [
-  work(1, 2, 3),
   call('set', 10, 2),
   split([1], [2, 3]),
   call('set', 3, 1),
@@ -42,16 +41,20 @@ const WRITER_DIES_ALONE = [
   start(1),
   reach('green', 1, 2, 3),
 ];
-const RESTARTS = writeMeshStory(
-  { keepsNames: true, mesh: { strategy: 'static' } },
-  ...WRITER_DIES_ALONE,
-  split([1, 2], [3]),
-  reach('apart', 1, 2, 3),
-  reach('red', 3),
-  call('jot', 3, 3),
-  ...[1, 2].flatMap((host) => [stop(host), start(host), work(host)]),
-  heal(),
-);
+const RESTARTS: Story = {
+  ...writeMeshStory(
+    { keepsNames: true, mesh: { strategy: 'static' } },
+    ...WRITER_DIES_ALONE,
+    split([1, 2], [3]),
+    reach('apart', 1, 2, 3),
+    reach('red', 3),
+    call('jot', 3, 3),
+    ...[1, 2].flatMap((host) => [stop(host), start(host), insist('set', host)]),
+    heal(),
+  ),
+  // A restart beside a node that is cut off takes the majority from conditional entries, so this story has only plain ones.
+  recipes: ['feed', 'entries', 'messages'],
+};
 
 const SIDES_WAIT = [
   split([1], [2, 3]),
@@ -63,7 +66,7 @@ const SIDES_WAIT = [
 /** In the second partition, the sides have marks of each other from the first. */
 const SIDES_WAIT_AGAIN = [
   ...SIDES_WAIT,
-  operate('merge', 1),
+  insist('merge', 1),
   reach('green', 1, 2, 3),
   work(1, 2, 3),
   ...SIDES_WAIT,
@@ -71,7 +74,7 @@ const SIDES_WAIT_AGAIN = [
 const CHOICES = writeMeshStory(
   { mesh: { strategy: 'file', size: 3, recovery: 'manual' } },
   ...SIDES_WAIT_AGAIN,
-  operate('keep', 2),
+  insist('keep', 2),
 );
 
 const ALL = [1, 2, 3, 4, 5];

@@ -18,7 +18,6 @@ function contradicting(seed: number): Fleet {
   return fleet;
 }
 
-// Found by seed 3615 of the chaos tests.
 describe('a `keep` between sides that disagree about an earlier one (P4)', () => {
   it.each([0, 3])('ends the partition while the kept side of node %i goes on writing', (kept) => {
     for (const seed of [1, 2, 3, 4, 5, 6]) {
