@@ -28,6 +28,8 @@ export class MeshActs {
   async carryOut(act: MeshDeed & { readonly ms: number }): Promise<void> {
     if (act.step === 'split') return this.replaceSplit(act.sides);
     const replicas = this.listReplicas(act.hosts);
+    if (act.step === 'insist' || act.step === 'await')
+      await this.fleet.waitFor(() => replicas.every(({ phase }) => phase !== 'starting'), act.ms);
     switch (act.step) {
       case 'start':
         return act.hosts.forEach((host) => this.fleet.start({ isApi: false, host }));
@@ -83,7 +85,6 @@ export class MeshActs {
 
   private async insist(verb: Verb, replica: Replica, ms: number): Promise<void> {
     const { stage, fleet, outcomes } = this;
-    await fleet.waitFor(() => replica.phase === 'open', ms);
     for (const deadline = stage.now + ms; stage.now < deadline; await stage.wait(RETRY_MS)) {
       const id = this.users.call(verb, replica);
       await fleet.waitFor(() => outcomes.has(id), deadline - stage.now);

@@ -34,7 +34,7 @@ export type MeshStep =
       readonly verb: MeshVerb | 'set';
       readonly count: number;
     }
-  /** These two end the day with a fault if they take longer than the act's `ms`. `insist` first waits as long for the start. */
+  /** These two end the day with a fault if they take longer than the act's `ms`. They first wait as long for the start. */
   | {
       readonly step: 'insist';
       readonly hosts: readonly number[];
