@@ -90,9 +90,9 @@ export async function bundlePrograms(): Promise<string> {
 function bundleDays(outdir: string, protocol?: string): Promise<void> {
   // Nest loads these only for an application that listens.
   const servers = ['websockets', 'platform-express'].map((name) => `@nestjs/${name}`);
-  return writeBundles(outdir, [...MISSING, ...DRIVERS, ...servers], {
+  return writeBundles(outdir, [...MISSING, ...DRIVERS, ...servers, '@kubernetes'], {
     entryPoints: ['test/days/dist/real/node.js', ...WORKERS],
-    plugins: [usualRequire, ownFiles(root, ['redis', 'disk'])],
+    plugins: [usualRequire, ownFiles(root, ['redis', 'disk', 'kubernetes'])],
     minifyWhitespace: true,
     ...(protocol && { alias: { '@nest-cluster/protocol': protocol } }),
   });
