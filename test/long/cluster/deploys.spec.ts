@@ -38,15 +38,9 @@ const GENERATIONS = writeMeshStory(
   work(8, 9, 10),
 );
 
-async function expectLosses(
-  name: string,
-  story: Story,
-  losses: string[],
-  hasLeaseHost = false,
-): Promise<Journal> {
+async function play(name: string, story: Story, hasLeaseHost = false): Promise<Journal> {
   const journal = await playOnMesh(name, story, { hasLeaseHost });
   expectWorkDone(journal);
-  expect(listLosses(journal)).toEqual(losses);
   return journal;
 }
 
@@ -64,7 +58,7 @@ it.concurrent('with lostMajority discovery, the survivors recover by themselves'
     kill(1, 2, 3),
     work(4),
   );
-  await expectLosses('discovery', story, ['votersLost']);
+  expect(listLosses(await play('discovery', story))).toEqual(['votersLost']);
 });
 
 it.concurrent(
@@ -80,7 +74,7 @@ it.concurrent(
       insist('recover', 9),
       work(9, 10, 11),
     );
-    await expectLosses('recovery', story, ['votersLost']);
+    expect(listLosses(await play('recovery', story))).toEqual(['votersLost']);
   },
 );
 
@@ -101,7 +95,8 @@ it.concurrent(
       kill(1, 2, 3),
       work(4),
     );
-    const journal = await expectLosses('lease', story, ['votersLost'], true);
+    const journal = await play('lease', story, true);
+    expect(listLosses(journal)).toEqual(['votersLost']);
     const healedAt = journal.list('split')[0]?.until ?? Infinity;
     const writes = journal.listRequests('set', 'count', 'deposit');
     expect(writes.filter(({ pid, doneAt }) => pid > 2 && doneAt < healedAt)).toEqual([]);
@@ -113,7 +108,7 @@ it.concurrent('one replica is updated by starting the new process first', async 
     { size: 1, mesh: { strategy: 'file', size: 1 } },
     ...[1, 2].flatMap((old) => [start(old + 1), work(old + 1), stop(old), work(old + 1)]),
   );
-  await expectLosses('one-replica', story, []);
+  expect(listLosses(await play('one-replica', story))).toEqual([]);
 });
 
 it.concurrent('with sizeMin 1, one of three nodes continues after the others have shut down', async () => {
@@ -123,7 +118,7 @@ it.concurrent('with sizeMin 1, one of three nodes continues after the others hav
     work(3),
     start(4, 5),
   );
-  await expectLosses('size-min', story, []);
+  expect(listLosses(await play('size-min', story))).toEqual([]);
 });
 
 it.concurrent('with a lease in an engine, the next node warns after all have stopped', async () => {
@@ -134,7 +129,7 @@ it.concurrent('with a lease in an engine, the next node warns after all have sto
     reach('CLUSTER_DECISIONS_LOST', 3),
   );
   // The store is gone, so only the leader's work is owed.
-  await expectLosses('restarted', { ...story, recipes: ['feed'] }, ['restarted'], true);
+  expect(listLosses(await play('restarted', { ...story, recipes: ['feed'] }, true))).toEqual(['restarted']);
 });
 
 it.concurrent(
