@@ -53,6 +53,9 @@ for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name 
     );
   });
 
+/** A mesh waits until it is green between its steps, so seven acts would take minutes. */
+const MESH_ACTS_MAX = 3;
+
 /** The disks of a real mesh cannot be disturbed. */
 function omitOutages(acts: readonly Act[] = []): Act[] {
   return acts
@@ -65,7 +68,9 @@ describe('generated days on a mesh', () => {
     'gets the work of seed %i done',
     async (seed) => {
       const story = await drawShortStory(seed, seed % 2 === 0 ? 'mesh' : 'disks');
-      expectWorkDone(await playOnMesh(`mesh-${seed}`, { ...story, acts: omitOutages(story.acts) }));
+      expectWorkDone(
+        await playOnMesh(`mesh-${seed}`, { ...story, acts: omitOutages(story.acts).slice(0, MESH_ACTS_MAX) }),
+      );
     },
     DAYS_MS,
   );
