@@ -15,7 +15,7 @@ const SECTIONS: Readonly<Record<string, readonly Page[]>> = {
   Start: [
     ['Is it for me?', 'start/comparison'],
     ['Getting started', 'start/getting-started'],
-    ['Three replicas in production', 'start/three-replicas'],
+    ['Three replicas on Kubernetes', 'start/three-replicas'],
     ['Choose a setup', 'start/choose-a-setup'],
     ['Moving from other tools', 'start/migration'],
   ],

@@ -1,4 +1,4 @@
-import { Injectable } from '@nestjs/common';
+import { Injectable, ServiceUnavailableException } from '@nestjs/common';
 import { ElectionAcquiredEvent, LeaderOnly, OnElectionAcquired } from '@nest-cluster/core';
 import { Connection } from './connection.js';
 
@@ -23,7 +23,7 @@ export class Accounts {
   @LeaderOnly((id: string) => `account:${id}`, { forward: true })
   async send(id: string, text: string): Promise<void> {
     const connection = this.connections.get(`account:${id}`);
-    if (connection === undefined) throw new Error(`the account ${id} is reconnecting`);
+    if (connection === undefined) throw new ServiceUnavailableException(`${id} is reconnecting`);
     await connection.send(text);
   }
 }

@@ -174,6 +174,12 @@ describe('ClusterLeadership', () => {
     await expect(leadership.runAsLeader(() => 'ran')).resolves.toBe('ran');
   });
 
+  it('L10: reports neither the start nor the loss of a term whose lease has expired on its way', () => {
+    provider.grant(1, clock.mono - 1);
+    acquire(2);
+    expect(reported.filter((type) => type.startsWith('leadership'))).toEqual(['leadershipAcquired']);
+  });
+
   it('L9: does not abort when renewals are late but in time', () => {
     acquire();
     const { signal } = leadership;

@@ -321,7 +321,7 @@ export abstract class TermKeeper {
       },
       this.runtime,
     );
-    this.reports.reportStart();
+    this.reports.review();
   }
 
   protected lost(token: number, reason: LossReason): void {

@@ -45,7 +45,7 @@ export class TermReports {
     else if (state.type === 'reported' && state.signal !== term.signal) void this.restartWork();
   }
 
-  reportStart(): void {
+  private reportStart(): void {
     const { signal } = this.term;
     this.state = { type: 'reported', signal };
     this.listener.acquired(signal, (handle, event, label) => {

@@ -216,7 +216,7 @@ function addCompose(
   if (isEngineName(strategy)) {
     if (!tree.exists(path)) tree.create(path, engineComposeFile(strategy, application));
     logger.info(
-      `Set CLUSTER_ENGINE to the URL of your server, such as ${strategy}://user:password@host, and in production also CLUSTER_NAME=${cluster}`,
+      `Set CLUSTER_ENGINE to the URL of your server, such as ${strategy}://user:password@host. Your own machine can do without it. In production, also set CLUSTER_NAME=${cluster}`,
     );
     return [`@nest-cluster/${strategy}`];
   }
