@@ -117,10 +117,10 @@ const TYPES_ONLY = ['@opentelemetry/api'];
 const MACHINES = ['membership', 'leadership', 'lease-register', 'store', 'ephemeral', 'jobs', 'engine'];
 const COMPOSITIONS = ['node-machine', 'index'];
 
-/** Location of a file: its package folder, and the path under `src` as folders and a bare name. */
+/** Location of a file: its package folder, and the path under `src` or `test` as folders and a bare name. */
 function place(path: string): Place {
   const [top = '', name = '', ...rest] = path.split('/');
-  const inSource = rest[0] === 'src' ? rest.slice(1) : rest;
+  const inSource = rest[0] === 'src' || rest[0] === 'test' ? rest.slice(1) : rest;
   const bare = (inSource.at(-1) ?? '').replace(/\.[cm]?[jt]sx?$/, '').replace(/\.spec$/, '');
   return { home: `${top}/${name}`, top, lib: name, folders: inSource.slice(0, -1), bare };
 }

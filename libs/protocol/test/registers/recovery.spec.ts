@@ -1,6 +1,6 @@
-import { seededRandom, type Random } from '../random.js';
-import { RegisterCluster, type RegisterNode } from './cluster.fixture.js';
-import type { RegisterMessage } from './message.js';
+import { seededRandom, type Random } from '../../src/random.js';
+import { RegisterCluster, type RegisterNode } from '../../src/registers/cluster.fixture.js';
+import type { RegisterMessage } from '../../src/registers/message.js';
 
 const SEEDS = Number(process.env['REGISTER_RUNS'] ?? 2_000);
 const STEPS_MAX = 40;

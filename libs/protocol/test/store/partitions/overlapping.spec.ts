@@ -1,6 +1,6 @@
 /** Two choices for different partitions of three sides, which have one side in common (P4). */
-import type { Site } from '../fleet.fixture.js';
-import { choose, keep, metAgain, sidesShown } from './partitions.fixture.js';
+import type { Site } from '../../../src/store/fleet.fixture.js';
+import { choose, keep, metAgain, sidesShown } from '../../../src/store/partitions/partitions.fixture.js';
 
 const SIDES = [0, 1, 2];
 

@@ -1,8 +1,8 @@
-import type { Incarnation } from '../../node.js';
-import type { Core } from '../core.js';
-import { Fleet, type Site } from '../fleet.fixture.js';
-import { choose, keep, waitingAt } from '../partitions/partitions.fixture.js';
-import { ORIGINS_MAX } from '../state/origins.js';
+import type { Incarnation } from '../../../src/node.js';
+import type { Core } from '../../../src/store/core.js';
+import { Fleet, type Site } from '../../../src/store/fleet.fixture.js';
+import { choose, keep, waitingAt } from '../../../src/store/partitions/partitions.fixture.js';
+import { ORIGINS_MAX } from '../../../src/store/state/origins.js';
 
 const LIMIT = 4;
 

@@ -1,5 +1,5 @@
-import { Fleet, type Site } from '../fleet.fixture.js';
-import { choose, keep, toAutomatic, waitingAt } from './partitions.fixture.js';
+import { Fleet, type Site } from '../../../src/store/fleet.fixture.js';
+import { choose, keep, toAutomatic, waitingAt } from '../../../src/store/partitions/partitions.fixture.js';
 
 /** A short cut separates node 4 from nodes 0 and 1 only. Nodes 2 and 3 still replicate with all of them. */
 function bridged(seed: number, observers: readonly string[] = []): Fleet {

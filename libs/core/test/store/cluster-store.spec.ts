@@ -4,26 +4,26 @@
  */
 import { Injectable, Logger, Module, type INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { MemoryNetwork } from '../channels/memory-network.js';
-import type { ConflictingWrite } from '../backend/store-provider.js';
-import type { PartitionDetectedEvent, PartitionHealedEvent } from '../node/events/cluster-event.js';
-import type { ClusterOptions } from '../options/cluster-options.js';
-import { ClusterModule } from '../module/cluster.module.js';
-import { Cluster } from '../membership/cluster.js';
-import { ClusterDiscovery } from '../mesh/discovery/cluster-discovery.js';
-import { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import { ClusterStore } from './cluster-store.js';
-import { mergeFields, type ConflictResolver } from './conflict-resolver.js';
+import { MemoryNetwork } from '../../src/channels/memory-network.js';
+import type { ConflictingWrite } from '../../src/backend/store-provider.js';
+import type { PartitionDetectedEvent, PartitionHealedEvent } from '../../src/node/events/cluster-event.js';
+import type { ClusterOptions } from '../../src/options/cluster-options.js';
+import { ClusterModule } from '../../src/module/cluster.module.js';
+import { Cluster } from '../../src/membership/cluster.js';
+import { ClusterDiscovery } from '../../src/mesh/discovery/cluster-discovery.js';
+import { ClusterLeadership } from '../../src/leadership/cluster-leadership.js';
+import { ClusterStore } from '../../src/store/cluster-store.js';
+import { mergeFields, type ConflictResolver } from '../../src/store/conflict-resolver.js';
 import {
   OnPartitionDetected,
   OnPartitionHealed,
   OnStoreDeleted,
   OnStoreReady,
   OnStoreWritten,
-} from '../node/events/handler.decorators.js';
-import type { StoreDeletedEvent, StoreWrittenEvent } from './store-event.js';
-import type { StoreEvent } from './store-subscriptions.js';
-import { time, until } from '../module/virtual-nodes.fixture.js';
+} from '../../src/node/events/handler.decorators.js';
+import type { StoreDeletedEvent, StoreWrittenEvent } from '../../src/store/store-event.js';
+import type { StoreEvent } from '../../src/store/store-subscriptions.js';
+import { time, until } from '../../src/module/virtual-nodes.fixture.js';
 
 @Injectable()
 class Ear {

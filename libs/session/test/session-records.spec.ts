@@ -9,8 +9,8 @@ import {
   MemoryEngine,
   type TestNode,
 } from '@nest-cluster/testing';
-import { ClusterSessions, type ClusterSessionsOptions } from './index.js';
-import { keyOf, MARKER_MS } from './session-format.js';
+import { ClusterSessions, type ClusterSessionsOptions } from '../src/index.js';
+import { keyOf, MARKER_MS } from '../src/session-format.js';
 
 const cookie = { originalMaxAge: 600_000 };
 const [ADA, BOB] = [

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
-import { Fleet, type Site } from '../fleet.fixture.js';
-import { settings } from '../property.fixture.js';
-import { waitingAt } from './partitions.fixture.js';
+import { Fleet, type Site } from '../../../src/store/fleet.fixture.js';
+import { settings } from '../../../src/store/property.fixture.js';
+import { waitingAt } from '../../../src/store/partitions/partitions.fixture.js';
 
 const COUNT = 3;
 const SIDES = [0, 1, 2];

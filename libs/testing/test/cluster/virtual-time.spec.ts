@@ -11,8 +11,13 @@ import {
   registerLease,
   type ClusterTick,
 } from '@nest-cluster/core';
-import { MemoryLeaseServer } from '../conformance/index.js';
-import { ClusterTestingModule, isolatedCluster, VirtualTime, type NodesOptions } from './index.js';
+import { MemoryLeaseServer } from '../../src/conformance/index.js';
+import {
+  ClusterTestingModule,
+  isolatedCluster,
+  VirtualTime,
+  type NodesOptions,
+} from '../../src/cluster/index.js';
 
 const DAY_MS = 86_400_000;
 let ticks: string[];

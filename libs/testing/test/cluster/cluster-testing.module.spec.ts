@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { LeaderOnly, OnNodeDown, OnNodeUp, type NodeDownEvent, type NodeUpEvent } from '@nest-cluster/core';
-import { ClusterTestingModule } from './index.js';
+import { ClusterTestingModule } from '../../src/cluster/index.js';
 
 @Injectable()
 class Job {

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
-import { Fleet, type Site } from '../fleet.fixture.js';
-import type { Choice } from '../message-parts.js';
-import { waitingAt } from './partitions.fixture.js';
-import { settings } from '../property.fixture.js';
+import { Fleet, type Site } from '../../../src/store/fleet.fixture.js';
+import type { Choice } from '../../../src/store/message-parts.js';
+import { waitingAt } from '../../../src/store/partitions/partitions.fixture.js';
+import { settings } from '../../../src/store/property.fixture.js';
 
 const COUNT = 5;
 

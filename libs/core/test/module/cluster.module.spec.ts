@@ -1,18 +1,18 @@
 import { Injectable, Logger, Module, type DynamicModule, type INestApplication } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { ClusterError } from '@nest-cluster/protocol';
-import type { ControlPlaneConfig } from '../mesh/control-plane/config.js';
-import type { ClusterStrategy } from '../backend/cluster-strategy.js';
-import { Cluster } from '../membership/cluster.js';
-import { ClusterDiscovery, type DiscoveryLoop } from '../mesh/discovery/cluster-discovery.js';
-import type { ClusterEvent } from '../node/events/cluster-event.js';
-import { ClusterEvents } from '../node/events/cluster-events.js';
-import { ClusterLeadership } from '../leadership/cluster-leadership.js';
-import type { ClusterOptions } from '../options/cluster-options.js';
-import { ClusterModule } from './cluster.module.js';
-import { FakeLeadership, FakePlane, member, nodeInfo, turn } from '../mesh/fakes.fixture.js';
-import { CREATE_CONTROL_PLANE, OWN_DISCOVERY } from '../node/tokens.js';
-import { until } from '../support/until.fixture.js';
+import type { ControlPlaneConfig } from '../../src/mesh/control-plane/config.js';
+import type { ClusterStrategy } from '../../src/backend/cluster-strategy.js';
+import { Cluster } from '../../src/membership/cluster.js';
+import { ClusterDiscovery, type DiscoveryLoop } from '../../src/mesh/discovery/cluster-discovery.js';
+import type { ClusterEvent } from '../../src/node/events/cluster-event.js';
+import { ClusterEvents } from '../../src/node/events/cluster-events.js';
+import { ClusterLeadership } from '../../src/leadership/cluster-leadership.js';
+import type { ClusterOptions } from '../../src/options/cluster-options.js';
+import { ClusterModule } from '../../src/module/cluster.module.js';
+import { FakeLeadership, FakePlane, member, nodeInfo, turn } from '../../src/mesh/fakes.fixture.js';
+import { CREATE_CONTROL_PLANE, OWN_DISCOVERY } from '../../src/node/tokens.js';
+import { until } from '../../src/support/until.fixture.js';
 
 class Nowhere implements ClusterStrategy {
   readonly name = 'nowhere';

@@ -7,9 +7,9 @@ import {
   type ControlPlane,
   type QuorumLeadership,
 } from '@nest-cluster/core/internal';
-import { useFakeTimers } from './fake-timers.fixture.js';
-import { leadershipConformance } from './leadership-conformance.js';
-import { eventually } from './suite.js';
+import { useFakeTimers } from '../../src/conformance/fake-timers.fixture.js';
+import { leadershipConformance } from '../../src/conformance/leadership-conformance.js';
+import { eventually } from '../../src/conformance/suite.js';
 
 const LEASE_MS = 800;
 

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
-import type { ConcurrentWrite, Resolver } from './machine.js';
-import type { RecoveryMode } from './message.js';
-import { Fleet, textOf, type Site } from './fleet.fixture.js';
-import { settings } from './property.fixture.js';
+import type { ConcurrentWrite, Resolver } from '../../src/store/machine.js';
+import type { RecoveryMode } from '../../src/store/message.js';
+import { Fleet, textOf, type Site } from '../../src/store/fleet.fixture.js';
+import { settings } from '../../src/store/property.fixture.js';
 
 // Each write is one word, and the resolver joins all words. The visible value therefore lists the siblings.
 const both: Resolver = (_key, writes) =>

@@ -1,8 +1,8 @@
-import type { Fleet, Site } from '../fleet.fixture.js';
-import type { MergeReport } from '../machine.js';
-import type { Choice } from '../message-parts.js';
-import type { StoreMessage } from '../message.js';
-import { DROPPED_BYTES_MAX, DROPPED_MS } from './differences.js';
+import type { Fleet, Site } from '../../../src/store/fleet.fixture.js';
+import type { MergeReport } from '../../../src/store/machine.js';
+import type { Choice } from '../../../src/store/message-parts.js';
+import type { StoreMessage } from '../../../src/store/message.js';
+import { DROPPED_BYTES_MAX, DROPPED_MS } from '../../../src/store/partitions/differences.js';
 import {
   allShown,
   choose,
@@ -11,7 +11,7 @@ import {
   sidesShown,
   toAutomatic,
   waitingAt,
-} from './partitions.fixture.js';
+} from '../../../src/store/partitions/partitions.fixture.js';
 
 const SMALL = { options: { batchBytesMax: 4, joinTimeoutMs: 5_000 } };
 

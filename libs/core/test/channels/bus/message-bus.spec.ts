@@ -1,9 +1,9 @@
 import { getMaxListeners } from 'node:events';
-import { codeOf as errorCodeOf } from '../../support/unknown-value.js';
-import { BusStage, type StagedNode } from './bus-stage.fixture.js';
-import { WAITING_MAX } from './inbox.js';
-import { LARGE_ROOM_BYTES, LOST_TOPICS_MAX, QUEUE_BYTES_MAX } from './outbox.js';
-import type { Received } from './received.js';
+import { codeOf as errorCodeOf } from '../../../src/support/unknown-value.js';
+import { BusStage, type StagedNode } from '../../../src/channels/bus/bus-stage.fixture.js';
+import { WAITING_MAX } from '../../../src/channels/bus/inbox.js';
+import { LARGE_ROOM_BYTES, LOST_TOPICS_MAX, QUEUE_BYTES_MAX } from '../../../src/channels/bus/outbox.js';
+import type { Received } from '../../../src/channels/bus/received.js';
 
 const BY_NAME = { by: 'name' } as const;
 

@@ -6,16 +6,16 @@ import {
   type Register,
   type RegisterOperation,
 } from '@nest-cluster/protocol';
-import { StoreValue } from '../../codecs/store-value.js';
-import type { LeaderAttempt } from '../../leadership/node-leadership.js';
-import { ClusterClock } from '../../coordination/cluster-clock.js';
-import { NODE_RUNTIME } from '../../support/runtime.js';
-import { jobSettingsOf, type JobSettings } from '../declaring/job-options.js';
-import type { Written } from '../storing/record-store.js';
-import { decoded, writeOf } from '../storing/keys-and-encoding.js';
-import type { ClusterTick } from '../declaring/tick-and-events.js';
-import { CronJob } from './cron-job.js';
-import type { JobParts } from './job-parts.js';
+import { StoreValue } from '../../../src/codecs/store-value.js';
+import type { LeaderAttempt } from '../../../src/leadership/node-leadership.js';
+import { ClusterClock } from '../../../src/coordination/cluster-clock.js';
+import { NODE_RUNTIME } from '../../../src/support/runtime.js';
+import { jobSettingsOf, type JobSettings } from '../../../src/jobs/declaring/job-options.js';
+import type { Written } from '../../../src/jobs/storing/record-store.js';
+import { decoded, writeOf } from '../../../src/jobs/storing/keys-and-encoding.js';
+import type { ClusterTick } from '../../../src/jobs/declaring/tick-and-events.js';
+import { CronJob } from '../../../src/jobs/running/cron-job.js';
+import type { JobParts } from '../../../src/jobs/running/job-parts.js';
 
 const START = Date.parse('2026-01-01T00:00Z');
 /** Each seed needs half a second. */

@@ -1,6 +1,6 @@
-import type { Fleet, Site } from '../fleet.fixture.js';
-import type { Choice } from '../message-parts.js';
-import type { StoreMessage } from '../message.js';
+import type { Fleet, Site } from '../../../src/store/fleet.fixture.js';
+import type { Choice } from '../../../src/store/message-parts.js';
+import type { StoreMessage } from '../../../src/store/message.js';
 import {
   allShown,
   choose,
@@ -9,7 +9,7 @@ import {
   sidesShown,
   toAutomatic,
   waitingAt,
-} from './partitions.fixture.js';
+} from '../../../src/store/partitions/partitions.fixture.js';
 
 const resultOf = (site: Site, id: number | undefined): string | undefined => site.results.get(id ?? -1);
 

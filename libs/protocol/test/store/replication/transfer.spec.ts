@@ -1,7 +1,7 @@
-import { Fleet, type Site } from '../fleet.fixture.js';
-import type { StoreMessage } from '../message.js';
-import type { StoreOptions } from '../options.js';
-import { bucketOf } from '../state/key-map.js';
+import { Fleet, type Site } from '../../../src/store/fleet.fixture.js';
+import type { StoreMessage } from '../../../src/store/message.js';
+import type { StoreOptions } from '../../../src/store/options.js';
+import { bucketOf } from '../../../src/store/state/key-map.js';
 
 /** The second node has received some of the first one's 30 keys, and receives no new writes meanwhile. */
 function halfCopied(options: Partial<StoreOptions>): { fleet: Fleet; a: Site; b: Site } {

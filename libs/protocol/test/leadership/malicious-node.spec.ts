@@ -3,11 +3,11 @@
  * they need a recovery, because they cannot know that no leader runs behind a partition (L1). `LIAR_SEEDS=500 LIAR_FIRST=1000`
  * runs other seeds.
  */
-import { isLeadershipMessage } from '../message.js';
-import type { Incarnation } from '../node.js';
-import { seededRandom } from '../random.js';
-import { LeadershipCluster } from './leadership-cluster.fixture.js';
-import { MaliciousNode } from './malicious-node.fixture.js';
+import { isLeadershipMessage } from '../../src/message.js';
+import type { Incarnation } from '../../src/node.js';
+import { seededRandom } from '../../src/random.js';
+import { LeadershipCluster } from '../../src/leadership/leadership-cluster.fixture.js';
+import { MaliciousNode } from '../../src/leadership/malicious-node.fixture.js';
 
 const FIRST = Number(process.env['LIAR_FIRST'] ?? 1);
 const SEEDS = Number(process.env['LIAR_SEEDS'] ?? 20);
