@@ -33,7 +33,7 @@ const usualRequire: Plugin = {
 };
 
 /** The programs whose nodes also run on an engine. Those whose tests read stacks or measure memory are left out. */
-const NODES = 'computing limited loaded replica session spread users worker';
+const NODES = 'computing limited session spread users worker';
 /** A bundle looks for these in its own folder. */
 const WORKERS = [
   'libs/core/dist/mesh/control-plane/nest-cluster-worker.js',

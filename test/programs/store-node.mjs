@@ -91,6 +91,7 @@ const acts = {
     return (user + system) / 1_000;
   },
   nodes: () => cluster.nodes,
+  warnings: () => cluster.warnings,
   heard: () => heard,
   subscribe: (key) =>
     void store.subscribe(key, (event) => {

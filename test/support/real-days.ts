@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { Day } from '../days/director/day.js';
 import type { Journal } from '../days/ledger/journal.js';
 import { describeFaults } from '../days/ledger/ledger.js';
+import { EngineStage } from '../days/real/engine-stage.js';
+import { EngineWiring } from '../days/real/engine-wiring.js';
 import { RealStage } from '../days/real/real-stage.js';
 import type { Wiring } from '../days/real/wiring.js';
 import type { Launch } from '../days/story/notes.js';
@@ -39,7 +41,7 @@ export async function playStory(
   wiring: Wiring,
   findProgram: (launch: Launch) => string = () => join(DAYS, 'real/node.js'),
 ): Promise<Journal> {
-  const stage = new RealStage(wiring, findProgram);
+  const stage = wiring instanceof EngineWiring ? new EngineStage(wiring, findProgram) : new RealStage(wiring, findProgram);
   try {
     const journal = await new Day(stage, story).live();
     mkdirSync(RESULTS, { recursive: true });

@@ -6,9 +6,11 @@ import { NestFactory } from '@nestjs/core';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import type { Order } from '../story/notes.js';
 import { hasChores, hasOffice } from '../story/story.js';
+import { DrillCalls } from './calls/drill-calls.js';
 import { OfficeCalls } from './calls/office-calls.js';
 import { defineCatalog } from './catalog.js';
 import { ChoreCalls, clearTimers, defineChores } from './chores.js';
+import type { Crowd } from './crowd.js';
 import { defineAlerts, defineJobs, keepsRuns } from './jobs.js';
 import { defineListeners } from './listeners.js';
 import { MeshCalls } from './calls/mesh-calls.js';
@@ -21,6 +23,7 @@ export class Application {
   private app: INestApplicationContext | undefined;
   private timers: SchedulerRegistry | undefined;
   private shop: Shop | undefined;
+  private crowd: Crowd | undefined;
 
   constructor(private readonly world: Surroundings) {
     this.runs = new Runs(world, () => this.shop);
@@ -29,8 +32,12 @@ export class Application {
   async open(given: ClusterOptions, log: (text: string) => void): Promise<void> {
     const { world } = this;
     const isIndexed = world.story.setup.backend === 'indexed';
+    const { recipes } = world.story;
+    // Other days need not load the throttler.
+    const crowd = recipes.includes('crowd') ? await import('./crowd.js') : undefined;
     const options: ClusterOptions = {
       ...given,
+      ...(crowd && { store: { writesMax: crowd.WRITES_MAX } }),
       cluster: 'shop',
       name: world.name,
       ...(world.code.isHeld && { holdWork: true }),
@@ -53,6 +60,8 @@ export class Application {
       ...DEPARTMENTS,
       ...(hasOffice(world.story.setup) ? [OfficeCalls] : []),
       ...(world.story.setup.mesh ? [MeshCalls] : []),
+      ...(recipes.includes('vault') || recipes.includes('shelves') ? [DrillCalls] : []),
+      ...(crowd ? [crowd.Crowd] : []),
       // The shop is watched while its hooks still run.
       { provide: 'watch', inject: [Shop], useFactory: (shop: Shop) => void (this.shop = shop) },
       defineAlerts(world),
@@ -67,12 +76,14 @@ export class Application {
       { module: ShopModule, imports, providers },
       { logger, abortOnError: false },
     );
+    this.crowd = crowd && this.app.get(crowd.Crowd);
     world.note({ type: 'opened' });
   }
 
   async close(): Promise<void> {
     const { app } = this;
     this.app = undefined;
+    if (this.world.story.recipes.includes('vault') && app) app.get(DrillCalls).isClosing = true;
     await app?.close();
   }
 
@@ -84,6 +95,7 @@ export class Application {
   obey(order: Order): void {
     if (order.type === 'trouble') this.runs.trouble = order;
     else if (order.type === 'hurry') this.runs.isHurried = true;
+    else if (order.type === 'crowd') this.crowd?.obey(order);
     else if (order.type === 'call') void (this.app && this.shop?.answer(order));
     else {
       this.shop?.noteLeader();

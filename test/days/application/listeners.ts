@@ -62,8 +62,8 @@ export function defineListeners({ note, story, isApi }: Surroundings): Type[] {
     }
 
     @OnNodeDown()
-    remove({ node }: NodeDownEvent): void {
-      note({ type: 'turned', subject: node.name, isOn: false });
+    remove({ node, reason }: NodeDownEvent): void {
+      note({ type: 'turned', subject: node.name, isOn: false, reason });
     }
   }
 

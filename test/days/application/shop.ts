@@ -5,6 +5,7 @@ import { ModuleRef } from '@nestjs/core';
 import type { Call, Verb } from '../story/notes.js';
 import { BusCalls } from './calls/bus-calls.js';
 import { DataCalls } from './calls/data-calls.js';
+import { DrillCalls } from './calls/drill-calls.js';
 import { JobCalls } from './calls/job-calls.js';
 import { LeaderCalls } from './calls/leader-calls.js';
 import { LockCalls } from './calls/lock-calls.js';
@@ -36,12 +37,13 @@ export class Shop {
   async onModuleDestroy(): Promise<void> {
     const { sleep, random, story } = this.world;
     if (story.setup.hookMs > 0) await sleep((story.setup.hookMs / 10) * random());
+    if (story.setup.destroyMs) await sleep(story.setup.destroyMs);
   }
 
   async answer(call: Call): Promise<void> {
     const { note } = this.world;
     const type =
-      [...DEPARTMENTS, OfficeCalls, ChoreCalls, CatalogCalls, MeshCalls].find(
+      [...DEPARTMENTS, OfficeCalls, DrillCalls, ChoreCalls, CatalogCalls, MeshCalls].find(
         ({ prototype }) => call.verb in prototype,
       ) ?? call.verb;
     const department = this.providers.get<object, Record<Verb, (call: Call) => unknown>>(type);

@@ -3,6 +3,7 @@ import { STATUS_MS, type Code } from '../story/notes.js';
 import type { Stage } from '../story/stage.js';
 import { hasEngine, type Act, type Change, type Ending, type Story, type Target } from '../story/story.js';
 import { rushCatalog, spoilItem } from './catalog.js';
+import { Drills } from './drills.js';
 import type { Faults } from './faults.js';
 import type { Fleet, Replica } from './fleet.js';
 import { MeshActs } from './mesh-acts.js';
@@ -80,6 +81,15 @@ export class Acts {
         return stage.wait(ms);
       case 'pause':
         return this.pauseReport(ms);
+      case 'rollCall':
+      case 'resize':
+      case 'roll':
+      case 'operate':
+      case 'freeze':
+      case 'meddle':
+      case 'wipe':
+      case 'overload':
+        return new Drills(stage, fleet, users, this).perform(act);
       case 'rush':
         return rushCatalog(stage, users, act.count);
       case 'spoil':
@@ -145,7 +155,7 @@ export class Acts {
     }
   }
 
-  private async replace(replica: Replica, order: 'stopFirst' | 'startFirst', ms: number): Promise<void> {
+  async replace(replica: Replica, order: 'stopFirst' | 'startFirst', ms: number): Promise<void> {
     const { fleet, stage } = this;
     await this.awaitNextStep();
     if (order === 'stopFirst') return this.restart([replica], 'stop', ms);

@@ -82,7 +82,8 @@ export class Day {
       if (this.phase === 'business' && this.stage.now >= this.acts.quietUntil)
         do this.users.callAny();
         while (this.users.random() < 0.5);
-      await this.stage.wait((this.story.setup.mesh ? BRISK.callMs : STATUS_MS) * this.users.random());
+      const { mesh, pace = 1 } = this.story.setup;
+      await this.stage.wait(((mesh ? BRISK.callMs : STATUS_MS) / pace) * this.users.random());
     }
   }
 
@@ -110,7 +111,7 @@ export class Day {
     await acts.awaitRecovery();
     // A job reports its ticks only when it is enabled again, and the former release has warnings that never end.
     if (fleet.code.isDisabled) await stage.wait(DISABLED_MS);
-    while (fleet.code.isDisabled || fleet.code.isFormer) await acts.perform(LAST_DEPLOY);
+    while (fleet.code.isDisabled || (fleet.code.isFormer && !this.story.setup.staysFormer)) await acts.perform(LAST_DEPLOY);
     this.phase = 'evening';
     await stage.wait(Math.max(0, this.faults.troubledUntil - stage.now));
     fleet.orderAll({ type: 'hurry' });
@@ -140,7 +141,7 @@ export class Day {
       if (isOver())
         await Promise.all([
           users.insist('review', fleet.replicas[0]),
-          ...fleet.replicas.map((replica) => users.insist('audit', replica)),
+          ...fleet.replicas.flatMap((replica) => users.audits.map((verb) => users.insist(verb, replica))),
         ]);
     } while (!isOver());
   }

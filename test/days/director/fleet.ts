@@ -43,7 +43,7 @@ export class Fleet {
   constructor(
     private readonly stage: Stage,
     private readonly story: Story,
-    private readonly journal: Journal,
+    readonly journal: Journal,
   ) {}
 
   get replicas(): Replica[] {

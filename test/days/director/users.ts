@@ -22,6 +22,8 @@ const VERBS: Partial<Record<Recipe, readonly Verb[]>> = {
   billing: ['runNow'],
   timer: ['schedule', 'schedule', 'schedule', 'cancel'],
   digest: ['declare'],
+  vault: ['guard', 'guard'],
+  shelves: ['shelve'],
 };
 const OFFICE: readonly Verb[] = ['route', 'route', 'inspect', 'blunder'];
 const CHORES: readonly Verb[] = ['order', 'order', 'order', 'order', 'order', 'order'];
@@ -40,7 +42,10 @@ const PATIENCE_MS = 600_000;
 
 export class Users {
   readonly verbs: readonly Verb[];
+  /** These calls list what a process has in the evening. */
+  readonly audits: readonly Verb[];
   readonly random: () => number;
+  private readonly pace: number;
   private readonly keys = new Map<Verb | undefined, string[]>();
   private ids = 0;
 
@@ -56,12 +61,15 @@ export class Users {
       ...(hasChores(setup) ? CHORES : []),
       ...(setup.catalog ? CATALOG : []),
     ];
+    this.audits = recipes.includes('shelves') ? ['audit', 'listShelves'] : ['audit'];
+    this.pace = setup.pace ?? 1;
     this.random = seededRandom(setup.seed + 1);
   }
 
   callAny(): void {
     const verb = this.verbs[Math.floor(this.random() * Math.max(this.verbs.length, VERBS_MIN))];
-    if (verb === undefined) return;
+    // The first roll call opens the vault, so a story can choose that moment.
+    if (verb === undefined || (verb === 'guard' && !this.keys.has(verb))) return;
     const isChange = (verb === 'schedule' || verb === 'fill') && this.random() < 0.25;
     const key = this.pick(this.keys.get(isChange ? verb : FOLLOWS[verb]) ?? []);
     if (verb === 'cancel' && this.random() < 0.3) void this.correctTimer();
@@ -84,7 +92,7 @@ export class Users {
     verb: Verb,
     replica: Replica | undefined = this.pick(this.fleet.serving),
     key = `${verb}-${this.ids + 1}`,
-    delayMs = Math.round(50 * 400 ** this.random()),
+    delayMs = Math.round((50 * 400 ** this.random()) / this.pace),
   ): number {
     const id = ++this.ids;
     this.keys.set(verb, [key, ...(this.keys.get(verb) ?? []).slice(0, 3)]);

@@ -1,8 +1,9 @@
 /** In a calm each call succeeds and each message arrives. Nothing arrives twice. */
 import type { Verb } from '../story/notes.js';
-import { isCalm, listWorking, measureSlack } from './calm.js';
+import { isCalm, isSteady, listWorking, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
+import { namesOverload } from './overload.js';
 
 /** Refusals that say nothing about the health of the cluster. */
 const ORDINARY: Partial<Record<Verb, readonly string[]>> = {
@@ -29,6 +30,7 @@ export function* findFailedCalls(journal: Journal): Findings {
       code === 'CLUSTER_NOT_LEADER' &&
       journal.list('status', call.pid).findLast((status) => status.at <= at)?.isLeader;
     if (isOrdinaryRefusal(call.verb, code) && !isLeader) continue;
+    if (namesOverload(journal, code, call.at, at)) continue;
     if (!code.startsWith('CLUSTER_'))
       yield { fault: `${call.verb} throws ${code.split('\n', 1).join()}`, evidence };
     else if (isCalm(journal, call.at, at)) yield { fault: `${call.verb} fails in a calm`, evidence };
@@ -60,4 +62,21 @@ export function* findLostMessages(journal: Journal): Findings {
     if (reached !== listWorking(journal, call.at, dueAt).length)
       yield { fault: 'a message is lost in a calm', evidence: call };
   }
+}
+
+/** Other nodes may come and go meanwhile. A message between two that have arrived is lost only by a fault. */
+export function* findSkippedMessages(journal: Journal): Findings {
+  const listeners = groupBy(journal.list('heard'), ({ pid }) => String(pid)).values().toArray();
+  for (const sent of groupBy(journal.listRequests('publish'), ({ pid }) => String(pid)).values())
+    for (const heard of listeners) {
+      const arrivals = new Map(heard.map((note) => [note.id, note]));
+      for (const [index, call] of sent.entries()) {
+        const before = sent[index - 1];
+        if (!before || !arrivals.has(before.id) || arrivals.has(call.id) || call.doneAt === Infinity) continue;
+        const later = sent.slice(index).find(({ id }) => arrivals.has(id));
+        const arrival = later && arrivals.get(later.id);
+        if (arrival && isSteady(journal, before.at, arrival.at))
+          yield { fault: 'a message is skipped', evidence: { ...call, to: arrival.pid } };
+      }
+    }
 }

@@ -1,7 +1,7 @@
 /** Each rule of the ledger notices its fault in a few notes. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Chore, Fact, Verb } from '../story/notes.js';
+import type { Chore, Fact, Tally, Verb } from '../story/notes.js';
 import type { Recipe, Setup } from '../story/story.js';
 import { EXCUSES } from './finding.js';
 import { Journal } from './journal.js';
@@ -309,6 +309,73 @@ describe('on a day with chores', () => {
     ];
     const faults = judge([...restart, step(1, 'task'), ...seen, ...shipped, step(9, 'shipment')], [], 17);
     expect(faults.includes('a listener gets a change twice without a cause')).toBe(isCauseless);
+  });
+});
+
+describe('in a loaded story', () => {
+  const published = [1, 2, 3].flatMap((id) => answer(id, 'publish'));
+  const hear = (...ids: number[]): Line[] => ids.map((id) => [id, { type: 'heard', id }]);
+  const meetB: Line[] = [
+    [1, { type: 'launched', name: 'b', isApi: false, ...code }, 2],
+    [1, green, 2],
+    [2, { type: 'turned', subject: 'b', isOn: true }],
+  ];
+  const endB = (how: 'stop' | 'kill'): Line[] => [
+    ...(how === 'stop' ? [[9, { type: 'stopping' }, 2] as const] : []),
+    [9, { type: 'exited', how }, 2],
+  ];
+  const reportB = (reason: string): Line => [9, { type: 'turned', subject: 'b', isOn: false, reason }];
+  const vault = (second: number, token: number): Line => [second, { ...took, right: 'vault', token }];
+  const shelves = (...items: string[]): Line[] => [...answer(1, 'shelve'), [5, { type: 'listed', what: 'shelves', items }]];
+  const outage: Line = [3, { type: 'disturbed', how: 'outage', until: 8_000 }];
+
+  it.each<[string, Line[], Line[]]>([
+    ['a message is skipped', [...published, ...hear(1, 3)], [...published, ...hear(1, 3), cut]],
+    ['a node is reported as left without a shutdown', [...meetB, ...endB('kill'), reportB('left')], [...meetB, ...endB('stop'), reportB('left')]],
+    ['a shutdown is reported as a failure', [...meetB, ...endB('stop'), reportB('failed')], [...meetB, ...endB('kill'), reportB('failed')]],
+    ['a running node is reported down', [...meetB, outage, reportB('failed')], [...meetB, cut, reportB('failed')]],
+    ['a node logs a fault of its own', [[2, { type: 'log', text: 'a peer sent invalid data' }]], [[2, { type: 'log', text: 'the job failed' }]]],
+    ['a lock is held after its successor has it', [vault(2, 2), [3, { type: 'held', token: 1, since: 2_001 }]], [vault(2, 2), [3, { type: 'held', token: 1, since: 1_999 }]]],
+    ['plain and conditional writes have no common order', shelves('k-label=conditional', 'k-stock=9'), shelves('k-label=plain', 'k-stock=9')],
+    ['a node keeps too many connections', [[2, { type: 'wired', connections: 4 }]], [[2, { type: 'wired', connections: 3 }]]],
+  ])('finds that %s', (fault, wrong, right) => {
+    expect(judge(wrong)).toContain(fault);
+    expect(judge(right)).not.toContain(fault);
+  });
+});
+
+describe('in an overload', () => {
+  const tally = (kind: string, outcome = 'done', slow = 0): Tally => ({ kind, outcome, count: 1, slow });
+  const sums = { 'hot lock': 0, 'hot update': 0 };
+  const round = (second: number, memory: number, ...tallies: Tally[]): Line[] => [
+    [second, { type: 'weighed', tallies, open: 0, sums, memory, sentBytes: 0 }],
+    [second, { type: 'crowded', step: 'round' }],
+  ];
+  const rounds = (...sizes: number[]): Line[] => sizes.flatMap((memory, index) => round(index + 3, memory));
+  const idle = (bytesPerSecond: number): Line[] => [
+    [1, { type: 'idled', bytesPerSecond: 100 }],
+    [30, { type: 'idled', bytesPerSecond }],
+  ];
+  const warn = (code: string): Line[] => [[3, { ...green, warnings: [code] }]];
+  const overload: Line[] = [
+    [2, { type: 'crowded', step: 'came' }],
+    [20, { type: 'crowded', step: 'left' }],
+  ];
+
+  it.each<[string, Line[], Line[]]>([
+    ['an overload starves permit', round(3, 1), round(3, 1, tally('permit'))],
+    ['an overload starves login', round(3, 1), [...round(4, 1), ...answer(3, 'login')]],
+    ['login fails in a calm', refuse(30), refuse(15)],
+    ['a refusal does not name the overload (import)', round(3, 1, tally('import', 'CLUSTER_CALL_TIMEOUT')), round(3, 1, tally('import', 'CLUSTER_STORE_BUSY'))],
+    ['no import is refused with CLUSTER_STORE_BUSY', round(3, 1, tally('import')), round(3, 1, tally('import', 'CLUSTER_STORE_BUSY'))],
+    ['writes are refused slowly', round(3, 1, tally('import', 'CLUSTER_STORE_BUSY', 1)), round(3, 1, tally('import', 'CLUSTER_STORE_BUSY'))],
+    ['an overload raises CLUSTER_ENGINE_FAILED', warn('CLUSTER_ENGINE_FAILED'), warn('CLUSTER_LIMIT_REACHED')],
+    ['the sum of the hot lock is wrong', [...idle(100), ...round(3, 1, tally('hot lock'))], [...idle(100), ...round(3, 1)]],
+    ['an overload leaves idle traffic behind', idle(151), idle(150)],
+    ['memory grows in an overload', rounds(50, 100, 111), rounds(50, 100, 109)],
+  ])('finds that %s', (fault, wrong, right) => {
+    expect(judge([...overload, ...wrong])).toContain(fault);
+    expect(judge([...overload, ...right])).not.toContain(fault);
   });
 });
 

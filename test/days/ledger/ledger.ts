@@ -1,5 +1,5 @@
 /** Judges a day by what the manual guarantees. It knows what the application has seen, and nothing of how the cluster works. */
-import { findFailedCalls, findLostMessages, findWrongMessages } from './calls.js';
+import { findFailedCalls, findLostMessages, findSkippedMessages, findWrongMessages } from './calls.js';
 import {
   findHarmfulItems,
   findOutdatedItems,
@@ -26,7 +26,8 @@ import {
   findWrongCounts,
   findWrongSessions,
 } from './data.js';
-import { findRepeatedEvents, findWrongGroups, findWrongMembers } from './events.js';
+import { findAlarms, findIdleConnections, findStaleHolders, findWrongShelves } from './drills.js';
+import { findRepeatedEvents, findWrongDepartures, findWrongGroups, findWrongMembers } from './events.js';
 import type { Finding } from './finding.js';
 import { findWrongHistory } from './history.js';
 import type { Journal } from './journal.js';
@@ -40,6 +41,7 @@ import {
   findIgnoredRequests,
   findLateTicks,
 } from './outcomes.js';
+import { findGrowth, findLostSums, findStarvedCalls, findWrongRefusals, findWrongWarnings } from './overload.js';
 import { findBrokenProcesses, findOpenCalls } from './processes.js';
 import {
   findEndedWork,
@@ -122,6 +124,16 @@ const WRONGS = [
   findFailedCalls,
   findWrongMessages,
   findLostMessages,
+  findSkippedMessages,
+  findWrongDepartures,
+  findAlarms,
+  findStaleHolders,
+  findWrongShelves,
+  findStarvedCalls,
+  findWrongRefusals,
+  findWrongWarnings,
+  findLostSums,
+  findGrowth,
   findSilentRefusals,
   findSilentWaits,
   findSilentLosses,
@@ -142,6 +154,7 @@ const DEBTS = [
   findWrongJots,
   findUnreportedSplits,
   findOpenCalls,
+  findIdleConnections,
   findIgnoredRequests,
   findEndedPoll,
   findLostTimers,

@@ -19,6 +19,8 @@ const ENGINE: typeof MESH = {
   replaced: { stop: 200, kill: 7_000, vanish: 7_000 },
   repeated: { stop: 10_000, kill: 26_000, vanish: 96_000 },
 };
+/** A killed node may only be blocked, as far as the others can tell. */
+const UNSURE: typeof MESH = { ...ENGINE, repeated: { ...ENGINE.repeated, kill: ENGINE.repeated.vanish } };
 const LOCK_MS = 23_000;
 const LAST_ATTEMPT_MS = 6_000;
 const WAITED_MS = 5_000;
@@ -156,6 +158,7 @@ export function* findLateRepetitions(journal: Journal): Findings {
 }
 
 function chooseTable({ story }: Journal): typeof MESH {
+  if (story.setup.hidesKills) return UNSURE;
   return hasEngine(story.setup) ? ENGINE : MESH;
 }
 

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } f
 import { join } from 'node:path';
 import { PLANTS } from './plants.js';
 
-const PACKAGES = ['protocol', 'core', 'cache', 'session', 'testing'];
+const PACKAGES = ['protocol', 'core', 'cache', 'session', 'testing', 'throttler', 'redis'];
 const BUILD_MS = 300_000;
 
 /** Returns the folder of the days that import this copy. */

@@ -9,8 +9,8 @@ export interface Plant {
   readonly to: string;
   /** A part of the fault that the ledger must name. */
   readonly fault: string;
-  /** The search begins here. */
-  readonly seed: number;
+  /** The search begins here. Without it, only a written story with real processes can find the fault. */
+  readonly seed?: number;
 }
 
 const CORE = 'core/src';
@@ -272,6 +272,24 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     to: 'if (!PLANTED) $&',
     fault: 'a starting leader',
     seed: 67,
+  },
+  'an engine that has lost its data grants locks at once': {
+    file: 'protocol/src/engine/locks/gate.ts',
+    from: 'now.mono < this.known.opensAt',
+    to: '$& && !PLANTED',
+    fault: 'two have the vault',
+  },
+  'the locks of this build have other names': {
+    file: `${CORE}/locks/lock-names.ts`,
+    from: 'return `lock:${key}`',
+    to: "$& + (PLANTED ? '!' : '')",
+    fault: 'two have the vault',
+  },
+  'a refused write does not name the overload': {
+    file: `${CORE}/engine/store/engine-requests.ts`,
+    from: "'CLUSTER_STORE_BUSY'",
+    to: "PLANTED ? 'CLUSTER_CALL_TIMEOUT' : $&",
+    fault: 'a refusal does not name the overload',
   },
   'a lost lock does not abort its signal': {
     file: `${CORE}/locks/lock-claim.ts`,

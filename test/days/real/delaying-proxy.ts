@@ -34,6 +34,15 @@ export class DelayingProxy {
     return (this.server.address() as AddressInfo).port;
   }
 
+  get connections(): number {
+    return Math.ceil(this.sockets.size / 2);
+  }
+
+  /** A socket file can be reached from another network namespace. */
+  async listenAt(file: string): Promise<void> {
+    await once(this.server.listen(file).unref(), 'listening');
+  }
+
   async listen(): Promise<number> {
     await once(this.server.listen(0, '127.0.0.1').unref(), 'listening');
     return this.port;

@@ -46,8 +46,8 @@ export type JobVerb =
   'schedule' | 'cancel' | 'declare' | 'startPoll' | 'runNow' | 'pause' | 'resume' | 'tidy' | 'review';
 export type OfficeVerb = 'route' | 'inspect' | 'blunder';
 export type CatalogVerb = 'stock' | 'discard' | 'lend' | 'leaflet';
-export type Verb =
-  'order' | MeshVerb | CatalogVerb | OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
+export type DrillVerb = 'guard' | 'shelve' | 'listShelves';
+export type Verb = 'order' | MeshVerb | DrillVerb | CatalogVerb | OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
 
 export interface Call {
   readonly id: number;
@@ -61,7 +61,23 @@ export interface Call {
 export type Order =
   | ({ readonly type: 'call' } & Call)
   | { readonly type: 'trouble'; readonly how: Trouble; readonly until: number }
+  | CrowdOrder
   | { readonly type: 'look' | 'hurry' };
+
+/** A `surge` is a burst of calls on top of the steady ones. */
+export interface CrowdOrder {
+  readonly type: 'crowd';
+  readonly step: 'come' | 'surge' | 'leave' | 'weigh';
+}
+
+/** The calls of the crowd that have ended since the last such note, by their kind and by `done` or the code of their error. */
+export interface Tally {
+  readonly kind: string;
+  readonly outcome: string;
+  readonly count: number;
+  /** So many of them took more than a second. */
+  readonly slow: number;
+}
 
 export interface Tick {
   readonly job: Job;
@@ -78,7 +94,7 @@ export interface KeptRun extends Tick {
 }
 
 /** What only one process may have at a time. */
-export type Right = 'feed' | 'prices' | 'wallet' | 'import' | `export ${number}`;
+export type Right = 'feed' | 'prices' | 'wallet' | 'import' | 'vault' | 'till' | `${'export' | 'lane'} ${number}`;
 
 /** Leader-only work: a `@Cron()`, an `@Interval()`, a task, a handler of the loss, and listeners for the store and for nodes. */
 export type Chore = 'chime' | 'round' | 'task' | 'farewell' | 'shipment' | 'takeover';
@@ -112,7 +128,7 @@ export type Fact =
   | { readonly type: 'wrote' | 'read'; readonly run: string; readonly stamp: number }
   | {
       readonly type: 'listed';
-      readonly what: 'cache' | 'room' | 'followed';
+      readonly what: 'cache' | 'room' | 'followed' | 'shelves';
       readonly items: readonly string[];
     }
   /** `keptSince` is by the name of a method and a result. */
@@ -158,7 +174,9 @@ export type Fact =
     } & Tick)
   | ({ readonly type: 'interrupted'; readonly isRepeated: boolean; readonly node: string } & Tick)
   | { readonly type: 'took' | 'gave' | 'lost'; readonly right: Right; readonly token: number }
-  | { readonly type: 'turned'; readonly subject: string; readonly isOn: boolean }
+  /** The vault had `isHeld` at some time since then. */
+  | { readonly type: 'held'; readonly token: number; readonly since: number }
+  | { readonly type: 'turned'; readonly subject: string; readonly isOn: boolean; readonly reason?: string }
   | {
       readonly type: 'saw';
       readonly when: 'ready' | 'locked' | 'audit';
@@ -183,6 +201,19 @@ export type Fact =
       readonly step: 'seen' | 'began' | 'ended';
       readonly key: string;
       readonly id: number;
+    }
+  /** The process has so many connections to the engine. */
+  | { readonly type: 'wired'; readonly connections: number }
+  | { readonly type: 'crowded'; readonly step: 'came' | 'round' | 'left' }
+  | { readonly type: 'idled'; readonly bytesPerSecond: number }
+  /** `open` calls of the crowd have not ended, and `sums` has what its deposits and updates have added up to. */
+  | {
+      readonly type: 'weighed';
+      readonly tallies: readonly Tally[];
+      readonly open: number;
+      readonly sums: Readonly<Record<'hot lock' | 'hot update', number>>;
+      readonly memory: number;
+      readonly sentBytes: number;
     }
   | { readonly type: 'gaveUp'; readonly text: string }
   | { readonly type: 'warming' }

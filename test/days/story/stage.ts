@@ -29,4 +29,7 @@ export interface Stage {
   stepClock?(byMs: number, host?: number): void;
   /** Returns a function that makes the engine lose all writes from now on. */
   cutReplica?(): (() => void) | undefined;
+  /** The traffic with a real engine so far. */
+  countEngineBytes?(): number;
+  meddle?(how: string): Promise<unknown>;
 }

@@ -26,7 +26,8 @@ export const RECIPES = [
   'quotes',
   'cache',
 ] as const;
-export type Recipe = (typeof RECIPES)[number];
+/** Only written stories have a `vault` that the leader keeps locked, `shelves` with plain and conditional writes, and a `crowd`. */
+export type Recipe = (typeof RECIPES)[number] | 'vault' | 'shelves' | 'crowd';
 
 export interface JobOptions {
   readonly missed?: 'each' | 'skip';
@@ -70,6 +71,14 @@ export interface Setup {
   /** The day begins with nodes of the former release, and each deploy changes between that and this build. */
   readonly isUpdate: boolean;
   readonly mesh?: MeshSetup;
+  /** The evening does not update nodes of the former release. */
+  readonly staysFormer?: boolean;
+  /** The engine cannot show that the connection of a killed process has closed, as with etcd or behind a pooler. */
+  readonly hidesKills?: boolean;
+  /** Users call so many times as often, and their timers are due as much sooner. */
+  readonly pace?: number;
+  /** The duration of the hook for a shutdown. */
+  readonly destroyMs?: number;
   /** The day has a catalog with a leader-only listener, and little else. */
   readonly catalog?: {
     /** The longest duration of a call of that listener. */
@@ -91,8 +100,27 @@ export type Trouble = 'throw' | 'hang' | 'linger' | 'break';
 /** What a spoilt item does to each process that indexes it. */
 export type Harm = 'crash' | 'block';
 
+/** Only written stories have these deeds. */
+export type Drill =
+  /** Waits until each kind of work succeeds on each process. */
+  | { readonly type: 'rollCall' }
+  /** Starts processes, or ends the oldest. A roll call follows. */
+  | { readonly type: 'resize'; readonly to: number; readonly how: Ending }
+  /** Changes between the former release and this build. A roll call follows each step. */
+  | { readonly type: 'roll'; readonly order: 'stopFirst' | 'startFirst'; readonly leader: 'first' | 'last' }
+  /** Freezes the leader until the others pass a roll call without it. Another follows the thaw. */
+  | { readonly type: 'freeze' }
+  | { readonly type: 'operate'; readonly verb: 'pause' | 'resume' }
+  /** The spec has a function of that name, which changes something on the server. */
+  | { readonly type: 'meddle'; readonly how: string }
+  /** The engine restarts without any data. */
+  | { readonly type: 'wipe' }
+  /** The crowd asks for more than the cluster can serve. Each round lasts for `ms`. */
+  | { readonly type: 'overload'; readonly rounds: number };
+
 export type Deed =
   | MeshDeed
+  | Drill
   | { readonly type: 'cut'; readonly who: Target; readonly isSilent: boolean }
   | { readonly type: 'block' | 'flap' | 'link' | 'late' | 'crash'; readonly who: Target }
   | { readonly type: 'rush'; readonly count: number }

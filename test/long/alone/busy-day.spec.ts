@@ -1,16 +1,20 @@
-/**
- * All features at once, with more demand than the cluster can serve. `BUSY_DAY_SECONDS` sets the duration of each day, and
- * `BUSY_DAY_LATENCIES_MS` the latencies of its rounds.
- */
+/** All features at once, with more demand than the cluster can serve. `BUSY_DAY_ROUNDS` sets the number of rounds, each of 7.5 s. */
+import { playOnEngine } from '../../support/engine-days.js';
+import { writeBusyDay } from '../../support/loaded-stories.js';
+import { playOnMesh } from '../../support/mesh-days.js';
+import { expectWorkDone } from '../../support/real-days.js';
 import { ENGINES } from '../../system/engines/engines.js';
-import { checkBusyDay } from '../../support/busy-day/checks.js';
 
-const seconds = Number(process.env['BUSY_DAY_SECONDS'] ?? 120);
+const rounds = Number(process.env['BUSY_DAY_ROUNDS'] ?? 9);
 
 // The load uses two cores up, and a node that gets too little of them loses its lease.
 for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name === 'Redis'))
-  engine.describe(`a busy day on ${engine.name}`, () => checkBusyDay(seconds, engine));
+  engine.describe(engine.name, () => {
+    it('keeps up with a busy day at a latency of 30 ms', async () => {
+      expectWorkDone(await playOnEngine('busy day', writeBusyDay({ backend: 'engine', latencyMs: 30 }, rounds), engine));
+    });
+  });
 
-describe('a busy day on the mesh', () => {
-  checkBusyDay(seconds);
+it('a mesh keeps up with a busy day', async () => {
+  expectWorkDone(await playOnMesh('busy day on a mesh', writeBusyDay({ backend: 'mesh' }, rounds)));
 });

@@ -2,7 +2,7 @@
 import { ClusterKeyv } from '@nest-cluster/cache';
 import { ClusterBus, ClusterLocks, ClusterRateLimiter, type LockOptions } from '@nest-cluster/core';
 import type { TestNode } from '@nest-cluster/testing';
-import { IDLE_GROWTH_MAX, sumOf } from '../../support/busy-day/day.js';
+import { IDLE_GROWTH_MAX } from '../../days/ledger/overload.js';
 import { VirtualDay, type Load } from '../../support/busy-day/virtual-day.js';
 
 const RUSH_MS = 12_000;
@@ -95,7 +95,7 @@ describe.each([2, 30])('a busy day on a mesh with a round trip of %i ms', (round
     const waiter = hold(cluster.node('node-2'), 'report:node-1', {});
     const [bytes, from] = [links.bytes, cluster.now];
     const outcomes = await day.offerLoad(load, RUSH_MS);
-    const bytesPerCall = (links.bytes - bytes) / sumOf([...outcomes.values()].map(({ count }) => count));
+    const bytesPerCall = (links.bytes - bytes) / outcomes.values().reduce((sum, { count }) => sum + count, 0);
     await cluster.finish(Promise.all([...holders, waiter]));
     await cluster.advance(2 * EXPIRING.ttl);
 

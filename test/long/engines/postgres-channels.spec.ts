@@ -1,79 +1,61 @@
 /** A role without grants hears nothing on PostgreSQL, also during an update and a rollback. */
 import { hash } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
 import { Client } from 'pg';
-import { Scope } from '../../system/engines/nodes.js';
+import type { Story } from '../../days/story/story.js';
+import { playOnVenue } from '../../support/engine-days.js';
+import { act, ROLL_CALL, UNTIMED, writeLoadedStory, writeUpdate } from '../../support/loaded-stories.js';
+import { expectWorkDone } from '../../support/real-days.js';
 import { execute, PostgresServer, urlOf } from '../../system/engines/postgres-server.js';
-import {
-  allWork,
-  CURRENT,
-  expectNothingLost,
-  running,
-  shutDown,
-  start,
-} from '../../support/loaded-cluster.js';
-import { LAST_RELEASE, programOfRelease } from '../../support/release.js';
-import { green } from '../../support/store-driver.js';
 
-const SLOTS = [0, 1, 2];
-const scope = Scope.ofEachTest();
+const LOOK_MS = 500;
+const SECRET_ROW = `cluster = 'shop secret'`;
 
-/** Listens to the public channels: those of leases, of the store, of all nodes and of each node. Resolves with the number of packets. */
-async function countPackets(port: number): Promise<number> {
+/** Listens all day to the public channels: those of leases, of the store, of all nodes and of each node. */
+async function expectSilence(name: string, story: Story): Promise<void> {
+  const server = await PostgresServer.start();
+  const { port } = server;
   const stranger = new Client(urlOf(port, 'reports:reports'));
-  let count = 0;
-  await stranger.on('notification', () => count++).connect();
+  const heard: string[] = [];
+  const names = new Set(['all']);
   try {
-    const sessions = await execute(
-      port,
-      `select entry from nest_cluster_contacts where cluster = 'releases sessions'`,
-    );
-    for (const name of ['all', ...sessions.map(({ entry }) => String(entry))])
-      await stranger.query(`listen nest_cluster_${hash('sha1', `nest_cluster releases ${name}`)}`);
+    await execute(port, `create role reports login password 'reports'`);
+    await stranger.on('notification', ({ channel }) => heard.push(channel)).connect();
     await stranger.query('listen nest_cluster; listen nest_cluster_store');
-    await allWork();
-    await stranger.query('select');
-    return count;
+    const meddlings = {
+      'delete the secret': () => execute(port, `delete from nest_cluster_contacts where ${SECRET_ROW}`),
+      'replace the secret': () => execute(port, `update nest_cluster_contacts set entry = 'restored' where ${SECRET_ROW}`),
+    };
+    const day = playOnVenue(name, story, { server, urlAt: urlOf, meddlings });
+    do {
+      // The first node creates the table.
+      const sessions = await execute(port, `select entry from nest_cluster_contacts where cluster = 'shop sessions'`).catch(() => []);
+      for (const { entry } of sessions) names.add(String(entry));
+      for (const each of names) await stranger.query(`listen nest_cluster_${hash('sha1', `nest_cluster shop ${each}`)}`);
+    } while (!(await Promise.race([day, pause(LOOK_MS)])));
+    const journal = await day;
+    expectWorkDone(journal);
+    expect(names.size).toBeGreaterThan(journal.list('launched').length);
+    expect(heard).toEqual([]);
   } finally {
     await stranger.end();
+    await server.close();
   }
 }
 
-async function startNode(program: string, run: string, slot: number, port: number): Promise<void> {
-  const node = start(program, run, slot, { CLUSTER_ENGINE: urlOf(port) });
-  await green([node]);
-  await node.ask('load');
-}
+it.concurrent('sends nothing to the public channels in an update and a rollback, and loses no message', () =>
+  expectSilence('channels in an update', writeUpdate({ backend: 'engine', keepsNames: true }, 'stopFirst', 'first')),
+);
 
-it('sends nothing to the public channels in an update and a rollback, and loses no message', async () => {
-  const released = programOfRelease(LAST_RELEASE, 'loaded-node.mjs');
-  const { port } = scope.own(await PostgresServer.start());
-  await execute(port, `create role reports login password 'reports'`);
-  await Promise.all(SLOTS.map((slot) => startNode(released, `old-${slot}`, slot, port)));
-  const heard: boolean[] = [];
-  for (const [program, from, to] of [
-    [CURRENT, 'old', 'new'],
-    [released, 'new', 'back'],
-  ] as const)
-    for (const slot of SLOTS) {
-      await shutDown(`${from}-${slot}`);
-      await startNode(program, `${to}-${slot}`, slot, port);
-      heard.push((await countPackets(port)) > 0);
-    }
-  expect(heard).toEqual(Array(6).fill(false));
-  await Promise.all([...running.values()].map((node) => node.ask('rest')));
-  await expectNothingLost([...running.values()]);
-}, 600_000);
-
-it('goes on if the stored secret is lost or replaced', async () => {
-  const { port } = scope.own(await PostgresServer.start());
-  await execute(port, `create role reports login password 'reports'`);
-  await Promise.all([0, 1].map((slot) => startNode(CURRENT, `first-${slot}`, slot, port)));
-  await execute(port, `delete from nest_cluster_contacts where cluster = 'releases secret'`);
-  await allWork();
-  await execute(
-    port,
-    `update nest_cluster_contacts set entry = 'restored' where cluster = 'releases secret'`,
-  );
-  await startNode(CURRENT, 'later', 2, port);
-  expect(await countPackets(port)).toBe(0);
-}, 300_000);
+it.concurrent('goes on if the stored secret is lost or replaced', () =>
+  expectSilence(
+    'lost secret',
+    writeLoadedStory(
+      { backend: 'engine', size: 2, pace: 3, ...UNTIMED },
+      act({ type: 'meddle', how: 'delete the secret' }),
+      ROLL_CALL,
+      act({ type: 'meddle', how: 'replace the secret' }),
+      act({ type: 'resize', to: 3, how: 'stop' }),
+    ),
+  ),
+);

@@ -1,55 +1,23 @@
 /** The oldest nodes stop together, as in a blue/green deploy, and their application takes long to shut down. */
-import {
-  CURRENT,
-  expectNothingLost,
-  notes,
-  overlaps,
-  running,
-  shutDown,
-  start,
-} from '../../support/loaded-cluster.js';
-import { green } from '../../support/store-driver.js';
-import { until } from '../../support/until.js';
+import { isOrdinaryRefusal } from '../../days/ledger/calls.js';
+import type { Verb } from '../../days/story/notes.js';
+import { act, UNTIMED, writeLoadedStory } from '../../support/loaded-stories.js';
+import { playOnMesh } from '../../support/mesh-days.js';
+import { expectWorkDone } from '../../support/real-days.js';
 
-async function awaitWork(): Promise<void> {
-  for (const type of ['written', 'counted', 'held', 'answered'] as const) {
-    const before = notes(type).length;
-    await until(`each node has ${type}`, () => {
-      const fresh = new Set(
-        notes(type)
-          .slice(before)
-          .map(({ by }) => by),
-      );
-      return [...running.keys()].every((run) => fresh.has(run));
-    });
-  }
-}
+/** A request to a node by its name or by a key fails when that node stops. These calls leave the choice to the cluster. */
+const VERBS: readonly Verb[] = ['set', 'count', 'deposit', 'forward', 'refund'];
 
-it.each([
-  { count: 6, mark: '' },
-  { count: 5, mark: ' (long)' },
-])(
-  'from $count to 3 nodes under load, no call fails on the nodes that stay$mark',
-  async ({ count }) => {
-    const runs = Array.from({ length: count }, (_, slot) => `${slot < count - 3 ? 'old' : 'new'}${slot}`);
-    const startAll = (age: string) =>
-      runs.flatMap((run, slot) =>
-        run.startsWith(age) ? start(CURRENT, run, slot, { DESTROY_MS: '7000', ASKS_LEADER: 'yes' }) : [],
-      );
-    startAll('old');
-    await until('an old node leads', () => notes('led').length);
-    const staying = startAll('new');
-    await green([...running.values()]);
-    for (const node of running.values()) await node.ask('load');
-    await awaitWork();
-
-    await Promise.all(runs.slice(0, -3).map(shutDown));
-    await awaitWork();
-    await Promise.all(staying.map((node) => node.ask('rest')));
-
-    expect(notes('failed').filter(({ by }) => by.startsWith('new'))).toEqual([]);
-    await expectNothingLost(staying);
-    expect([...overlaps(notes('led')), ...overlaps(notes('held'))]).toEqual([]);
-  },
-  180_000,
-);
+it('from 6 and from 5 to 3 nodes under load, no call fails on the nodes that stay', async () => {
+  const acts = [6, 3, 5, 3].map((to) => act({ type: 'resize', to, how: 'stop' }));
+  const journal = await playOnMesh('scale-in', writeLoadedStory({ backend: 'mesh', destroyMs: 7_000, ...UNTIMED }, ...acts));
+  expectWorkDone(journal);
+  // The call of a run has no time, and ends when a user cancels that run.
+  const usersCalls = journal.listRequests(...VERBS).filter(({ dueAt }) => dueAt > 0);
+  const failures = usersCalls.flatMap(({ id, pid, verb, at }) => {
+    const outcome = journal.outcomes.get(id);
+    const isServing = outcome && at > journal.findGreen(pid) && outcome.at < journal.findStop(pid);
+    return isServing && outcome.type === 'refused' && !isOrdinaryRefusal(verb, outcome.code) ? journal.describe({ verb, ...outcome }) : [];
+  });
+  expect(failures).toEqual([]);
+});

@@ -24,7 +24,7 @@ export class LockCalls implements Record<LockVerb, (call: Call) => unknown> {
   deposit({ key }: Call): Promise<void> {
     const { now, sleep, random, story } = this.world;
     return this.locks.run('wallet', (lock) =>
-      this.hold('wallet', lock, async () => {
+      holdRight(this.world, 'wallet', lock, async () => {
         await this.data.readStore('locked', now());
         await sleep(story.setup.runMs * random() ** 4);
         lock.signal.throwIfAborted();
@@ -40,7 +40,7 @@ export class LockCalls implements Record<LockVerb, (call: Call) => unknown> {
     const lock = await this.locks.acquire(keys, { ...IMPORT, waitMs: id % 3 ? 6_000 : 0 });
     if (lock === null) return false;
     try {
-      await this.hold('import', lock, () => sleepUnlessAborted(world, 15_000 * world.random(), lock.signal));
+      await holdRight(this.world, 'import', lock, () => sleepUnlessAborted(world, 15_000 * world.random(), lock.signal));
       return true;
     } finally {
       await lock.release();
@@ -52,7 +52,7 @@ export class LockCalls implements Record<LockVerb, (call: Call) => unknown> {
     return this.locks.run(
       'export',
       (lock) =>
-        this.hold(`export ${lock.slot}`, lock, () =>
+        holdRight(this.world, `export ${lock.slot}`, lock, () =>
           sleepUnlessAborted(world, 8_000 * world.random() ** 2, lock.signal),
         ),
       { permits: PERMITS, waitMs: id % 4 ? 10_000 : 0, signal: this.giveUpSometimes() },
@@ -92,8 +92,14 @@ export class LockCalls implements Record<LockVerb, (call: Call) => unknown> {
     return earlyMs;
   }
 
-  private async hold(right: Right, { signal, token }: Lock, work: () => Promise<void>): Promise<void> {
-    const { note } = this.world;
+  private giveUpSometimes(): AbortSignal {
+    const user = new AbortController();
+    if (this.world.random() < 0.2) void this.world.sleep(500).then(() => user.abort('USER_LEFT'));
+    return user.signal;
+  }
+}
+
+  export async function holdRight({ note }: Surroundings, right: Right, { signal, token }: Lock, work: () => Promise<void>): Promise<void> {
     const give = (): void => {
       note({ type: 'gave', right, token });
       if (nameError(signal.reason) === 'CLUSTER_LOCK_LOST') note({ type: 'lost', right, token });
@@ -109,9 +115,3 @@ export class LockCalls implements Record<LockVerb, (call: Call) => unknown> {
     }
   }
 
-  private giveUpSometimes(): AbortSignal {
-    const user = new AbortController();
-    if (this.world.random() < 0.2) void this.world.sleep(500).then(() => user.abort('USER_LEFT'));
-    return user.signal;
-  }
-}
