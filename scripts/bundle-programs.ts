@@ -39,6 +39,7 @@ const WORKERS = [
   'libs/core/dist/mesh/control-plane/nest-cluster-worker.js',
   'libs/disk/dist/nest-cluster-disk-worker.js',
 ];
+const ENGINES = ['postgres', 'redis', 'nats', 'etcd'];
 /** A node loads only the driver of its own engine. */
 const DRIVERS = ['pg', 'postgres', 'ioredis', 'redis', '@nats-io'];
 
@@ -46,7 +47,7 @@ const DRIVERS = ['pg', 'postgres', 'ioredis', 'redis', '@nats-io'];
  * Core finds the package of an engine and its own worker at run time. Without this plugin, it would load a second copy of itself and of
  * Nest, and a release would run without its worker.
  */
-const ownFiles = (checkout: string, packages = ['postgres', 'redis', 'nats', 'etcd']): Plugin => ({
+const ownFiles = (checkout: string, packages = ENGINES): Plugin => ({
   name: 'own-files',
   setup(bundler) {
     const engines = packages.map(
@@ -92,7 +93,7 @@ function bundleDays(outdir: string, protocol?: string): Promise<void> {
   const servers = ['websockets', 'platform-express'].map((name) => `@nestjs/${name}`);
   return writeBundles(outdir, [...MISSING, ...DRIVERS, ...servers, '@kubernetes'], {
     entryPoints: ['test/days/dist/real/node.js', ...WORKERS],
-    plugins: [usualRequire, ownFiles(root, ['redis', 'disk', 'kubernetes'])],
+    plugins: [usualRequire, ownFiles(root, [...ENGINES, 'disk', 'kubernetes'])],
     minifyWhitespace: true,
     ...(protocol && { alias: { '@nest-cluster/protocol': protocol } }),
   });

@@ -12,17 +12,35 @@ import { playStory } from './real-days.js';
 export const ISOLATED = { door: join(DAYS, 'real/door.js') };
 
 /** Starts a server for this story alone. */
-export async function playOnEngine(name: string, story: Story, engine: Engine, venue: Pick<Venue, 'door'> = {}): Promise<Journal> {
+export async function playOnEngine(
+  name: string,
+  story: Story,
+  engine: Engine,
+  venue: Pick<Venue, 'door'> = {},
+): Promise<Journal> {
   const setup: Setup = { ...story.setup, hidesKills: engine.name === 'etcd' };
   const server = await engine.start();
   try {
-    return await playOnVenue(`${name} on ${engine.name}`, { ...story, setup }, { server, urlAt: engine.urlAt, ...venue });
+    return await playOnVenue(
+      `${name} on ${engine.name}`,
+      { ...story, setup },
+      { server, urlAt: engine.urlAt, ...venue },
+    );
   } finally {
     await server.close();
   }
 }
 
-export async function playOnVenue(name: string, story: Story, venue: Omit<Venue, 'latencyMs'>): Promise<Journal> {
+export async function playOnVenue(
+  name: string,
+  story: Story,
+  venue: Omit<Venue, 'latencyMs'>,
+): Promise<Journal> {
   const findProgram = await bundleNodes(story);
-  return playStory(name, story, new EngineWiring({ ...venue, latencyMs: story.setup.latencyMs }), findProgram);
+  return playStory(
+    name,
+    story,
+    new EngineWiring({ ...venue, latencyMs: story.setup.latencyMs }),
+    findProgram,
+  );
 }

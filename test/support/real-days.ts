@@ -41,7 +41,10 @@ export async function playStory(
   wiring: Wiring,
   findProgram: (launch: Launch) => string = () => join(DAYS, 'real/node.js'),
 ): Promise<Journal> {
-  const stage = wiring instanceof EngineWiring ? new EngineStage(wiring, findProgram) : new RealStage(wiring, findProgram);
+  const stage =
+    wiring instanceof EngineWiring
+      ? new EngineStage(wiring, findProgram)
+      : new RealStage(wiring, findProgram);
   try {
     const journal = await new Day(stage, story).live();
     mkdirSync(RESULTS, { recursive: true });

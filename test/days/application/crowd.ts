@@ -71,7 +71,8 @@ export class Crowd {
     const throttle = (storage: ClusterThrottlerStorage, client: string): Promise<unknown> =>
       storage.increment(client, 5_000, 50, 1_000, 'default');
     const enterVault = (lock: Lock): Promise<void> => holdRight(world, 'vault', lock, () => world.sleep(0));
-    const useLane = (lock: Lock): Promise<void> => holdRight(world, `lane ${lock.slot}`, lock, () => world.sleep(500));
+    const useLane = (lock: Lock): Promise<void> =>
+      holdRight(world, `lane ${lock.slot}`, lock, () => world.sleep(500));
     return {
       'try a held lock': [6, () => locks.run('vault', enterVault, { waitMs: 0 })],
       'wait for a held lock': [3, () => locks.run('vault', enterVault, { waitMs: 200 })],

@@ -111,7 +111,8 @@ export class Day {
     await acts.awaitRecovery();
     // A job reports its ticks only when it is enabled again, and the former release has warnings that never end.
     if (fleet.code.isDisabled) await stage.wait(DISABLED_MS);
-    while (fleet.code.isDisabled || (fleet.code.isFormer && !this.story.setup.staysFormer)) await acts.perform(LAST_DEPLOY);
+    while (fleet.code.isDisabled || (fleet.code.isFormer && !this.story.setup.staysFormer))
+      await acts.perform(LAST_DEPLOY);
     this.phase = 'evening';
     await stage.wait(Math.max(0, this.faults.troubledUntil - stage.now));
     fleet.orderAll({ type: 'hurry' });

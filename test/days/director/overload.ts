@@ -64,7 +64,11 @@ export async function overloadCluster(
     await stage.wait(1);
   }
   orderAll('leave');
-  for (const deadline = stage.now + PATIENCE_MS; (await weigh()).some(({ open }) => open > 0); await stage.wait(1_000))
+  for (
+    const deadline = stage.now + PATIENCE_MS;
+    (await weigh()).some(({ open }) => open > 0);
+    await stage.wait(1_000)
+  )
     if (stage.now > deadline) throw new Error('a call of the crowd never ends');
   fleet.note({ type: 'crowded', step: 'left' });
   await measureIdleTraffic(idle * IDLE_GROWTH_MAX);

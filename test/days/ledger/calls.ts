@@ -1,5 +1,5 @@
 /** In a calm each call succeeds and each message arrives. Nothing arrives twice. */
-import type { Verb } from '../story/notes.js';
+import type { Note, Verb } from '../story/notes.js';
 import { isCalm, isSteady, listWorking, measureSlack } from './calm.js';
 import type { Findings } from './finding.js';
 import { groupBy, type Journal } from './journal.js';
@@ -30,11 +30,21 @@ export function* findFailedCalls(journal: Journal): Findings {
       code === 'CLUSTER_NOT_LEADER' &&
       journal.list('status', call.pid).findLast((status) => status.at <= at)?.isLeader;
     if (isOrdinaryRefusal(call.verb, code) && !isLeader) continue;
-    if (namesOverload(journal, code, call.at, at)) continue;
+    if (namesOverload(journal, code, call.at, at) || endsWithItsRun(journal, call, outcome)) continue;
     if (!code.startsWith('CLUSTER_'))
       yield { fault: `${call.verb} throws ${code.split('\n', 1).join()}`, evidence };
     else if (isCalm(journal, call.at, at)) yield { fault: `${call.verb} fails in a calm`, evidence };
   }
+}
+
+/** A wait for a lock ends when its run is aborted, as when a user cancels that. Only the call of a run has no time. */
+function endsWithItsRun(journal: Journal, call: Note<'called'>, { code, at }: Note<'refused'>): boolean {
+  return (
+    call.dueAt === 0 &&
+    journal
+      .list('aborted', call.pid)
+      .some((abort) => abort.code === code && abort.at >= call.at && abort.at <= at)
+  );
 }
 
 export function* findWrongMessages(journal: Journal): Findings {
@@ -66,13 +76,16 @@ export function* findLostMessages(journal: Journal): Findings {
 
 /** Other nodes may come and go meanwhile. A message between two that have arrived is lost only by a fault. */
 export function* findSkippedMessages(journal: Journal): Findings {
-  const listeners = groupBy(journal.list('heard'), ({ pid }) => String(pid)).values().toArray();
+  const listeners = groupBy(journal.list('heard'), ({ pid }) => String(pid))
+    .values()
+    .toArray();
   for (const sent of groupBy(journal.listRequests('publish'), ({ pid }) => String(pid)).values())
     for (const heard of listeners) {
       const arrivals = new Map(heard.map((note) => [note.id, note]));
       for (const [index, call] of sent.entries()) {
         const before = sent[index - 1];
-        if (!before || !arrivals.has(before.id) || arrivals.has(call.id) || call.doneAt === Infinity) continue;
+        if (!before || !arrivals.has(before.id) || arrivals.has(call.id) || call.doneAt === Infinity)
+          continue;
         const later = sent.slice(index).find(({ id }) => arrivals.has(id));
         const arrival = later && arrivals.get(later.id);
         if (arrival && isSteady(journal, before.at, arrival.at))

@@ -40,6 +40,8 @@ export function isSteady(journal: Journal, from: number, to: number, except?: No
 
 /** Besides, no process came, went or was missing, no handler was in trouble, and no work was held. */
 export function isCalm(journal: Journal, from: number, to: number): boolean {
+  // A machine that may hold a process up for so long can cause each failure itself.
+  if ((journal.story.setup.jitterMs ?? 0) > RECOVERY_MS) return false;
   return isSteady(journal, from, to) && !overlaps(listChanges(journal), from, to);
 }
 

@@ -26,7 +26,10 @@ export function* findWrongShelves(journal: Journal): Findings {
     const shelves = journal.list('listed', pid).findLast(({ what }) => what === 'shelves');
     if (shelves === undefined) continue;
     for (const { id, key } of calls.filter(({ doneAt }) => doneAt < shelves.at)) {
-      const found = shelves.items.filter((item) => item.startsWith(`${key}-`)).toSorted().join();
+      const found = shelves.items
+        .filter((item) => item.startsWith(`${key}-`))
+        .toSorted()
+        .join();
       if (found !== (id % 2 === 0 ? '' : `${key}-label=plain,${key}-stock=9`))
         yield { fault: 'plain and conditional writes have no common order', evidence: { pid, key, found } };
     }

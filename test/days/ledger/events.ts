@@ -25,7 +25,9 @@ export function* findWrongMembers(journal: Journal): Findings {
 export function* findWrongDepartures(journal: Journal): Findings {
   if (!hasEngine(journal.story.setup)) return;
   for (const down of journal.list('turned').filter(({ reason }) => reason !== undefined)) {
-    const [gone, namesake] = journal.list('launched').filter(({ name, at }) => name === down.subject && at <= down.at);
+    const [gone, namesake] = journal
+      .list('launched')
+      .filter(({ name, at }) => name === down.subject && at <= down.at);
     if (gone === undefined || namesake !== undefined) continue;
     const stop = journal.findStop(gone.pid);
     const [exit] = journal.list('exited', gone.pid);

@@ -326,18 +326,49 @@ describe('in a loaded story', () => {
   ];
   const reportB = (reason: string): Line => [9, { type: 'turned', subject: 'b', isOn: false, reason }];
   const vault = (second: number, token: number): Line => [second, { ...took, right: 'vault', token }];
-  const shelves = (...items: string[]): Line[] => [...answer(1, 'shelve'), [5, { type: 'listed', what: 'shelves', items }]];
+  const shelves = (...items: string[]): Line[] => [
+    ...answer(1, 'shelve'),
+    [5, { type: 'listed', what: 'shelves', items }],
+  ];
   const outage: Line = [3, { type: 'disturbed', how: 'outage', until: 8_000 }];
 
   it.each<[string, Line[], Line[]]>([
     ['a message is skipped', [...published, ...hear(1, 3)], [...published, ...hear(1, 3), cut]],
-    ['a node is reported as left without a shutdown', [...meetB, ...endB('kill'), reportB('left')], [...meetB, ...endB('stop'), reportB('left')]],
-    ['a shutdown is reported as a failure', [...meetB, ...endB('stop'), reportB('failed')], [...meetB, ...endB('kill'), reportB('failed')]],
-    ['a running node is reported down', [...meetB, outage, reportB('failed')], [...meetB, cut, reportB('failed')]],
-    ['a node logs a fault of its own', [[2, { type: 'log', text: 'a peer sent invalid data' }]], [[2, { type: 'log', text: 'the job failed' }]]],
-    ['a lock is held after its successor has it', [vault(2, 2), [3, { type: 'held', token: 1, since: 2_001 }]], [vault(2, 2), [3, { type: 'held', token: 1, since: 1_999 }]]],
-    ['plain and conditional writes have no common order', shelves('k-label=conditional', 'k-stock=9'), shelves('k-label=plain', 'k-stock=9')],
-    ['a node keeps too many connections', [[2, { type: 'wired', connections: 4 }]], [[2, { type: 'wired', connections: 3 }]]],
+    [
+      'a node is reported as left without a shutdown',
+      [...meetB, ...endB('kill'), reportB('left')],
+      [...meetB, ...endB('stop'), reportB('left')],
+    ],
+    [
+      'a shutdown is reported as a failure',
+      [...meetB, ...endB('stop'), reportB('failed')],
+      [...meetB, ...endB('kill'), reportB('failed')],
+    ],
+    [
+      'a running node is reported down',
+      [...meetB, outage, reportB('failed')],
+      [...meetB, cut, reportB('failed')],
+    ],
+    [
+      'a node logs a fault of its own',
+      [[2, { type: 'log', text: 'a peer sent invalid data' }]],
+      [[2, { type: 'log', text: 'the job failed' }]],
+    ],
+    [
+      'a lock is held after its successor has it',
+      [vault(2, 2), [3, { type: 'held', token: 1, since: 2_001 }]],
+      [vault(2, 2), [3, { type: 'held', token: 1, since: 1_999 }]],
+    ],
+    [
+      'plain and conditional writes have no common order',
+      shelves('k-label=conditional', 'k-stock=9'),
+      shelves('k-label=plain', 'k-stock=9'),
+    ],
+    [
+      'a node keeps too many connections',
+      [[2, { type: 'wired', connections: 4 }]],
+      [[2, { type: 'wired', connections: 3 }]],
+    ],
   ])('finds that %s', (fault, wrong, right) => {
     expect(judge(wrong)).toContain(fault);
     expect(judge(right)).not.toContain(fault);
@@ -366,11 +397,31 @@ describe('in an overload', () => {
     ['an overload starves permit', round(3, 1), round(3, 1, tally('permit'))],
     ['an overload starves login', round(3, 1), [...round(4, 1), ...answer(3, 'login')]],
     ['login fails in a calm', refuse(30), refuse(15)],
-    ['a refusal does not name the overload (import)', round(3, 1, tally('import', 'CLUSTER_CALL_TIMEOUT')), round(3, 1, tally('import', 'CLUSTER_STORE_BUSY'))],
-    ['no import is refused with CLUSTER_STORE_BUSY', round(3, 1, tally('import')), round(3, 1, tally('import', 'CLUSTER_STORE_BUSY'))],
-    ['writes are refused slowly', round(3, 1, tally('import', 'CLUSTER_STORE_BUSY', 1)), round(3, 1, tally('import', 'CLUSTER_STORE_BUSY'))],
-    ['an overload raises CLUSTER_ENGINE_FAILED', warn('CLUSTER_ENGINE_FAILED'), warn('CLUSTER_LIMIT_REACHED')],
-    ['the sum of the hot lock is wrong', [...idle(100), ...round(3, 1, tally('hot lock'))], [...idle(100), ...round(3, 1)]],
+    [
+      'a refusal does not name the overload (import)',
+      round(3, 1, tally('import', 'CLUSTER_CALL_TIMEOUT')),
+      round(3, 1, tally('import', 'CLUSTER_STORE_BUSY')),
+    ],
+    [
+      'no import is refused with CLUSTER_STORE_BUSY',
+      round(3, 1, tally('import')),
+      round(3, 1, tally('import', 'CLUSTER_STORE_BUSY')),
+    ],
+    [
+      'writes are refused slowly',
+      round(3, 1, tally('import', 'CLUSTER_STORE_BUSY', 1)),
+      round(3, 1, tally('import', 'CLUSTER_STORE_BUSY')),
+    ],
+    [
+      'an overload raises CLUSTER_ENGINE_FAILED',
+      warn('CLUSTER_ENGINE_FAILED'),
+      warn('CLUSTER_LIMIT_REACHED'),
+    ],
+    [
+      'the sum of the hot lock is wrong',
+      [...idle(100), ...round(3, 1, tally('hot lock'))],
+      [...idle(100), ...round(3, 1)],
+    ],
     ['an overload leaves idle traffic behind', idle(151), idle(150)],
     ['memory grows in an overload', rounds(50, 100, 111), rounds(50, 100, 109)],
   ])('finds that %s', (fault, wrong, right) => {

@@ -41,7 +41,13 @@ import {
   findIgnoredRequests,
   findLateTicks,
 } from './outcomes.js';
-import { findGrowth, findLostSums, findStarvedCalls, findWrongRefusals, findWrongWarnings } from './overload.js';
+import {
+  findGrowth,
+  findLostSums,
+  findStarvedCalls,
+  findWrongRefusals,
+  findWrongWarnings,
+} from './overload.js';
 import { findBrokenProcesses, findOpenCalls } from './processes.js';
 import {
   findEndedWork,

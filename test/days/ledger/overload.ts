@@ -11,7 +11,20 @@ const BUSY = ['CLUSTER_STORE_BUSY', 'CLUSTER_BUSY'];
 const ORDINARY = ['done', 'CACHE_MISS', 'USER_LEFT', 'CLUSTER_LOCK_TAKEN', 'CLUSTER_RATE_LIMITED'];
 const WARNINGS = ['CLUSTER_LIMIT_REACHED', 'CLUSTER_COUNTS_ALONE'];
 /** These calls get through in each round. */
-const SERVED = ['hot lock', 'new lock', 'permit', 'rate limit', 'hot set', 'hot update', 'large value', 'import', 'cache hit', 'cache warming', 'throttler', 'exact throttler'];
+const SERVED = [
+  'hot lock',
+  'new lock',
+  'permit',
+  'rate limit',
+  'hot set',
+  'hot update',
+  'large value',
+  'import',
+  'cache hit',
+  'cache warming',
+  'throttler',
+  'exact throttler',
+];
 const SERVED_USERS = ['request', 'schedule', 'login'] as const;
 /** The crowd asks for more of these than there is. */
 const REFUSED = {
@@ -32,7 +45,9 @@ export function* findStarvedCalls(journal: Journal): Findings {
     const tallies = listWeights(journal, [from, to]).flatMap((note) => note.tallies);
     const starved = [
       ...SERVED.filter((kind) => sumUp(tallies, kind, 'done') === 0),
-      ...SERVED_USERS.filter((verb) => !journal.listRequests(verb).some(({ doneAt }) => doneAt > from && doneAt <= to)),
+      ...SERVED_USERS.filter(
+        (verb) => !journal.listRequests(verb).some(({ doneAt }) => doneAt > from && doneAt <= to),
+      ),
     ];
     for (const kind of starved) yield { fault: `an overload starves ${kind}`, evidence: { round, from } };
   }
@@ -88,7 +103,9 @@ function findOverload(journal: Journal): Span {
 
 function listRounds(journal: Journal): Span[] {
   const steps = journal.list('crowded');
-  return steps.flatMap(({ step, at }, index): Span[] => (step === 'round' ? [[steps[index - 1]?.at ?? at, at]] : []));
+  return steps.flatMap(({ step, at }, index): Span[] =>
+    step === 'round' ? [[steps[index - 1]?.at ?? at, at]] : [],
+  );
 }
 
 function listWeights(journal: Journal, [from, to]: Span): Note<'weighed'>[] {
@@ -100,9 +117,15 @@ function listTallies(journal: Journal): Tally[] {
 }
 
 function sumUp(tallies: readonly Tally[], kind: string, outcome: string): number {
-  return sumOf(tallies.filter((tally) => tally.kind === kind && tally.outcome === outcome), 'count');
+  return sumOf(
+    tallies.filter((tally) => tally.kind === kind && tally.outcome === outcome),
+    'count',
+  );
 }
 
-function sumOf<Field extends string>(items: readonly Readonly<Record<Field, number>>[], field: Field): number {
+function sumOf<Field extends string>(
+  items: readonly Readonly<Record<Field, number>>[],
+  field: Field,
+): number {
   return items.reduce((sum, item) => sum + item[field], 0);
 }

@@ -237,7 +237,20 @@ export function areTwoJobs(journal: Journal, ...runs: readonly Note<'began'>[]):
   );
 }
 
+/** An engine that loses all its data makes each job a new one. The span lasts from the last run before that to the first of the new job. */
+function findWipes(journal: Journal, job: Series): Span[] {
+  const runs = journal.list('ended').filter((run) => run.job === job && run.isDone);
+  return journal
+    .list('forgot')
+    .filter(({ since }) => since === 0)
+    .map(({ at }): Span => [
+      runs.findLast((run) => run.at < at)?.dueAt ?? at,
+      runs.find((run) => run.dueAt > at)?.dueAt ?? at,
+    ]);
+}
+
 function excuseLoss(journal: Journal, job: Series, dueAt: number): Excuse | undefined {
+  if (overlaps(findWipes(journal, job), dueAt)) return 'lostWrites';
   if (job === 'cleanup') return overlaps(findNewJobs(journal), dueAt) ? 'newJob' : undefined;
   if (job !== 'report') return undefined;
   return overlaps(findPauses(journal), dueAt) ? 'paused' : undefined;

@@ -97,7 +97,10 @@ export class EngineWiring implements Wiring {
     const { server, urlAt, door, env } = this.venue;
     const argument = JSON.stringify(launch);
     if (door === undefined)
-      return fork(program, [argument], { env: { ...env, CLUSTER_ENGINE: urlAt(await line.listen()) }, execArgv: [] });
+      return fork(program, [argument], {
+        env: { ...env, CLUSTER_ENGINE: urlAt(await line.listen()) },
+        execArgv: [],
+      });
     const file = join(this.folder, String(launch.pid));
     await line.listenAt(file);
     const command = [process.execPath, '--import', door, program, argument];

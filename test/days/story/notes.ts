@@ -47,7 +47,17 @@ export type JobVerb =
 export type OfficeVerb = 'route' | 'inspect' | 'blunder';
 export type CatalogVerb = 'stock' | 'discard' | 'lend' | 'leaflet';
 export type DrillVerb = 'guard' | 'shelve' | 'listShelves';
-export type Verb = 'order' | MeshVerb | DrillVerb | CatalogVerb | OfficeVerb | DataVerb | LockVerb | BusVerb | LeaderVerb | JobVerb;
+export type Verb =
+  | 'order'
+  | MeshVerb
+  | DrillVerb
+  | CatalogVerb
+  | OfficeVerb
+  | DataVerb
+  | LockVerb
+  | BusVerb
+  | LeaderVerb
+  | JobVerb;
 
 export interface Call {
   readonly id: number;
@@ -94,7 +104,8 @@ export interface KeptRun extends Tick {
 }
 
 /** What only one process may have at a time. */
-export type Right = 'feed' | 'prices' | 'wallet' | 'import' | 'vault' | 'till' | `${'export' | 'lane'} ${number}`;
+export type Right =
+  'feed' | 'prices' | 'wallet' | 'import' | 'vault' | 'till' | `${'export' | 'lane'} ${number}`;
 
 /** Leader-only work: a `@Cron()`, an `@Interval()`, a task, a handler of the loss, and listeners for the store and for nodes. */
 export type Chore = 'chime' | 'round' | 'task' | 'farewell' | 'shipment' | 'takeover';

@@ -11,7 +11,9 @@ const rounds = Number(process.env['BUSY_DAY_ROUNDS'] ?? 9);
 for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name === 'Redis'))
   engine.describe(engine.name, () => {
     it('keeps up with a busy day at a latency of 30 ms', async () => {
-      expectWorkDone(await playOnEngine('busy day', writeBusyDay({ backend: 'engine', latencyMs: 30 }, rounds), engine));
+      expectWorkDone(
+        await playOnEngine('busy day', writeBusyDay({ backend: 'engine', latencyMs: 30 }, rounds), engine),
+      );
     });
   });
 

@@ -6,7 +6,6 @@ import { ISOLATED, playOnEngine } from '../../support/engine-days.js';
 import { act, listDownReasons, UNTIMED, writeLoadedStory } from '../../support/loaded-stories.js';
 import { expectWorkDone } from '../../support/real-days.js';
 
-
 describeEngines((engine) => {
   const most = engine.name === 'PostgreSQL' ? 12 : Math.max(5, scaleCampaign(12));
   const scale = (how: Ending, ...sizes: number[]) => sizes.map((to) => act({ type: 'resize', to, how }));

@@ -71,7 +71,8 @@ async function expectNoLossInRestarts(cluster: DiskCluster, settings: Record<str
   }
 }
 
-it.each([
+// The processes have load only shortly before they end, and mostly wait for each other, so the clusters run at once.
+it.concurrent.each([
   [1, 1],
   [2, 2],
   [3, 1],
@@ -83,6 +84,7 @@ it.each([
 );
 
 describeRedis('with a lease in Redis', () => {
-  it('2 processes lose nothing', () =>
-    DiskCluster.using(2, (cluster) => withRedisLease(cluster, expectNoLossInRestarts)));
+  it.concurrent('2 processes lose nothing', () =>
+    DiskCluster.using(2, (cluster) => withRedisLease(cluster, expectNoLossInRestarts)),
+  );
 });

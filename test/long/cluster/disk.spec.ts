@@ -10,14 +10,14 @@ import { until } from '../../support/until.js';
 jest.setTimeout(1_800_000);
 
 const KILLS = scaleCampaign(20);
-/** Of each of the two files. */
-const OFFSETS = scaleCampaign(100);
+/** Of each of the two files. Twelve steps have each kind of harm, with and without the count. `disk-files.spec.ts` loads many more without a cluster. */
+const OFFSETS = 12 * scaleCampaign(4);
 
 it.concurrent.each([1, 3])(`R1-R3: ${KILLS} kills of all %i nodes under load lose nothing`, (size) =>
   DiskCluster.using(size, (cluster) => expectNoLossInKills(cluster, KILLS)),
 );
 
-it(`R4: files that are cut or changed at ${2 * OFFSETS} offsets delete no key on any node`, () =>
+it.concurrent(`R4: files that are cut or changed at ${2 * OFFSETS} offsets delete no key on any node`, () =>
   DiskCluster.using(3, async (cluster) => {
     const keys = Array.from({ length: 600 }, (_, at) => `key-${at}`);
     const [first, second, third] = await cluster.startAll(0, 1, 2);
@@ -48,9 +48,10 @@ it(`R4: files that are cut or changed at ${2 * OFFSETS} offsets delete no key on
       rmSync(directory, { recursive: true });
     }
     expect(outcomes.size).toBe(2);
-  }));
+  }),
+);
 
-it('a bundle says what it lacks, and then keeps its data', () =>
+it.concurrent('a bundle says what it lacks, and then keeps its data', () =>
   DiskCluster.using(1, async (cluster) => {
     const [built, alone] = [dirname(cluster.program), join(cluster.folder, 'bundle')];
     const add = (name: string) => cpSync(join(built, name), join(alone, name));
@@ -73,4 +74,5 @@ it('a bundle says what it lacks, and then keeps its data', () =>
       await cluster.kill();
     }
     expect(readdirSync(cluster.directory(0))).toEqual(['0', 'shop.cluster']);
-  }));
+  }),
+);

@@ -13,6 +13,8 @@ it.concurrent('a mesh rolls under new names, with its leader first', async () =>
 for (const engine of ENGINES.filter(({ name }) => name === 'etcd' || name === 'NATS'))
   engine.describe(`a cluster on ${engine.name}`, () => {
     it.concurrent('rolls under new names, with its leader last', async () => {
-      expectWorkDone(await playOnEngine('update', writeUpdate({ backend: 'engine' }, 'startFirst', 'last'), engine));
+      expectWorkDone(
+        await playOnEngine('update', writeUpdate({ backend: 'engine' }, 'startFirst', 'last'), engine),
+      );
     });
   });

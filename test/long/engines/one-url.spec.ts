@@ -22,10 +22,17 @@ const OUTAGE_MS = 16_000;
 const FREEZE_MS = 100_000;
 const SETUP = { backend: 'engine', pace: 3, ...UNTIMED } as const;
 /** The first roll call gives the leader a lock that the copy lacks. */
-const FAILOVER = writeLoadedStory(SETUP, { ...act({ type: 'failover', lagMs: 20_000 }), meanwhile: [{ ...ROLL_CALL, thenMs: 3_000 }] }, ROLL_CALL);
+const FAILOVER = writeLoadedStory(
+  SETUP,
+  { ...act({ type: 'failover', lagMs: 20_000 }), meanwhile: [{ ...ROLL_CALL, thenMs: 3_000 }] },
+  ROLL_CALL,
+);
 
-
-async function play(name: string, story: Story, prepare: (scope: Scope) => Promise<Omit<Venue, 'latencyMs'>>): Promise<Journal> {
+async function play(
+  name: string,
+  story: Story,
+  prepare: (scope: Scope) => Promise<Omit<Venue, 'latencyMs'>>,
+): Promise<Journal> {
   const scope = new Scope();
   try {
     const journal = await playOnVenue(name, story, { ...(await prepare(scope)), ...ISOLATED });
@@ -41,34 +48,43 @@ async function prepareRedis(scope: Scope): Promise<Omit<Venue, 'latencyMs'>> {
 }
 
 describeWith('the four engines', [ETCD, NATS, REDIS_PROGRAM, isInstalled].every(Boolean))('one URL', () => {
-  it.concurrent('has the run of a frozen leader repeated by another replica, and no other run (C3)', async () => {
-    const story = writeLoadedStory(
-      { ...SETUP, pace: 1 },
-      ROLL_CALL,
-      act({ type: 'batch', count: 1, runMs: 6_000 }, 0, 5_000),
-      act({ type: 'block', who: 'leader' }, FREEZE_MS),
-      ROLL_CALL,
-    );
-    const journal = await play('frozen run', story, prepareRedis);
-    const [frozen] = journal.list('blocked');
-    const runs = journal.list('began').filter(({ key }) => key.startsWith('batch'));
-    expect(runs.map(({ pid }) => pid === frozen?.pid)).toEqual([true, false]);
-    expect(runs[1]?.at).toBeLessThan(frozen?.until ?? 0);
-  });
+  it.concurrent(
+    'has the run of a frozen leader repeated by another replica, and no other run (C3)',
+    async () => {
+      const story = writeLoadedStory(
+        { ...SETUP, pace: 1 },
+        ROLL_CALL,
+        act({ type: 'batch', count: 1, runMs: 6_000 }, 0, 5_000),
+        act({ type: 'block', who: 'leader' }, FREEZE_MS),
+        ROLL_CALL,
+      );
+      const journal = await play('frozen run', story, prepareRedis);
+      const [frozen] = journal.list('blocked');
+      const runs = journal.list('began').filter(({ key }) => key.startsWith('batch'));
+      expect(runs.map(({ pid }) => pid === frozen?.pid)).toEqual([true, false]);
+      expect(runs[1]?.at).toBeLessThan(frozen?.until ?? 0);
+    },
+  );
 
   it.concurrent.each(ENGINES)(
     '$name survives a restart, an outage, and a frozen leader that holds a lock',
     async (engine: Engine) => {
-      const outages = [0, OUTAGE_MS].flatMap((ms) => [act({ type: 'outage', how: 'restart' }, ms), ROLL_CALL]);
+      const outages = [0, OUTAGE_MS].flatMap((ms) => [
+        act({ type: 'outage', how: 'restart' }, ms),
+        ROLL_CALL,
+      ]);
       const story = writeLoadedStory(SETUP, ROLL_CALL, ...outages, act({ type: 'freeze' }));
       expectWorkDone(await playOnEngine('faults', story, engine, ISOLATED));
     },
   );
 
-  it.concurrent('Redis survives a restart without its data, also one that a holder does not notice', async () => {
-    const story = writeLoadedStory(SETUP, ROLL_CALL, act({ type: 'wipe' }), ROLL_CALL);
-    await play('wipe', story, prepareRedis);
-  });
+  it.concurrent(
+    'Redis survives a restart without its data, also one that a holder does not notice',
+    async () => {
+      const story = writeLoadedStory(SETUP, ROLL_CALL, act({ type: 'wipe' }), ROLL_CALL);
+      await play('wipe', story, prepareRedis);
+    },
+  );
 
   it.concurrent('a single NATS server survives a power failure that loses the last writes', async () => {
     await play('power failure', FAILOVER, async (scope) => {
@@ -106,7 +122,11 @@ describeWith('the four engines', [ETCD, NATS, REDIS_PROGRAM, isInstalled].every(
   });
 
   it.concurrent('PostgreSQL scales behind PgBouncer in transaction mode', async () => {
-    const story = writeLoadedStory({ ...SETUP, size: 4, hidesKills: true }, ROLL_CALL, act({ type: 'resize', to: 1, how: 'kill' }));
+    const story = writeLoadedStory(
+      { ...SETUP, size: 4, hidesKills: true },
+      ROLL_CALL,
+      act({ type: 'resize', to: 1, how: 'kill' }),
+    );
     await play('pooler', story, async (scope) => {
       const { port } = scope.own(await PostgresServer.start());
       return { server: scope.own(await startPgBouncer(port)), urlAt: urlOf };

@@ -24,14 +24,19 @@ async function expectSilence(name: string, story: Story): Promise<void> {
     await stranger.query('listen nest_cluster; listen nest_cluster_store');
     const meddlings = {
       'delete the secret': () => execute(port, `delete from nest_cluster_contacts where ${SECRET_ROW}`),
-      'replace the secret': () => execute(port, `update nest_cluster_contacts set entry = 'restored' where ${SECRET_ROW}`),
+      'replace the secret': () =>
+        execute(port, `update nest_cluster_contacts set entry = 'restored' where ${SECRET_ROW}`),
     };
     const day = playOnVenue(name, story, { server, urlAt: urlOf, meddlings });
     do {
       // The first node creates the table.
-      const sessions = await execute(port, `select entry from nest_cluster_contacts where cluster = 'shop sessions'`).catch(() => []);
+      const sessions = await execute(
+        port,
+        `select entry from nest_cluster_contacts where cluster = 'shop sessions'`,
+      ).catch(() => []);
       for (const { entry } of sessions) names.add(String(entry));
-      for (const each of names) await stranger.query(`listen nest_cluster_${hash('sha1', `nest_cluster shop ${each}`)}`);
+      for (const each of names)
+        await stranger.query(`listen nest_cluster_${hash('sha1', `nest_cluster shop ${each}`)}`);
     } while (!(await Promise.race([day, pause(LOOK_MS)])));
     const journal = await day;
     expectWorkDone(journal);
@@ -44,7 +49,10 @@ async function expectSilence(name: string, story: Story): Promise<void> {
 }
 
 it.concurrent('sends nothing to the public channels in an update and a rollback, and loses no message', () =>
-  expectSilence('channels in an update', writeUpdate({ backend: 'engine', keepsNames: true }, 'stopFirst', 'first')),
+  expectSilence(
+    'channels in an update',
+    writeUpdate({ backend: 'engine', keepsNames: true }, 'stopFirst', 'first'),
+  ),
 );
 
 it.concurrent('goes on if the stored secret is lost or replaced', () =>

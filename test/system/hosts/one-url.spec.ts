@@ -9,7 +9,6 @@ import { ISOLATED, playOnEngine } from '../../support/engine-days.js';
 import { act, listDownReasons, ROLL_CALL, UNTIMED, writeLoadedStory } from '../../support/loaded-stories.js';
 import { expectWorkDone } from '../../support/real-days.js';
 
-
 const story = writeLoadedStory(
   { backend: 'engine', size: 2, pace: 3, ...UNTIMED },
   ROLL_CALL,

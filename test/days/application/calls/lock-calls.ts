@@ -40,7 +40,9 @@ export class LockCalls implements Record<LockVerb, (call: Call) => unknown> {
     const lock = await this.locks.acquire(keys, { ...IMPORT, waitMs: id % 3 ? 6_000 : 0 });
     if (lock === null) return false;
     try {
-      await holdRight(this.world, 'import', lock, () => sleepUnlessAborted(world, 15_000 * world.random(), lock.signal));
+      await holdRight(this.world, 'import', lock, () =>
+        sleepUnlessAborted(world, 15_000 * world.random(), lock.signal),
+      );
       return true;
     } finally {
       await lock.release();
@@ -99,19 +101,23 @@ export class LockCalls implements Record<LockVerb, (call: Call) => unknown> {
   }
 }
 
-  export async function holdRight({ note }: Surroundings, right: Right, { signal, token }: Lock, work: () => Promise<void>): Promise<void> {
-    const give = (): void => {
-      note({ type: 'gave', right, token });
-      if (nameError(signal.reason) === 'CLUSTER_LOCK_LOST') note({ type: 'lost', right, token });
-    };
-    signal.throwIfAborted();
-    note({ type: 'took', right, token });
-    signal.addEventListener('abort', give);
-    try {
-      await work();
-    } finally {
-      if (!signal.aborted) give();
-      signal.removeEventListener('abort', give);
-    }
+export async function holdRight(
+  { note }: Surroundings,
+  right: Right,
+  { signal, token }: Lock,
+  work: () => Promise<void>,
+): Promise<void> {
+  const give = (): void => {
+    note({ type: 'gave', right, token });
+    if (nameError(signal.reason) === 'CLUSTER_LOCK_LOST') note({ type: 'lost', right, token });
+  };
+  signal.throwIfAborted();
+  note({ type: 'took', right, token });
+  signal.addEventListener('abort', give);
+  try {
+    await work();
+  } finally {
+    if (!signal.aborted) give();
+    signal.removeEventListener('abort', give);
   }
-
+}
