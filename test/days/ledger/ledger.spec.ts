@@ -396,6 +396,7 @@ describe('in an overload', () => {
   it.each<[string, Line[], Line[]]>([
     ['an overload starves permit', round(3, 1), round(3, 1, tally('permit'))],
     ['an overload starves login', round(3, 1), [...round(4, 1), ...answer(3, 'login')]],
+    ['an overload holds a tick up', [[26, began]], [[24, began]]],
     ['login fails in a calm', refuse(30), refuse(15)],
     [
       'a refusal does not name the overload (import)',

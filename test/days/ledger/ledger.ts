@@ -44,7 +44,7 @@ import {
 import {
   findGrowth,
   findLostSums,
-  findStarvedCalls,
+  findStarvedCalls, findStarvedTicks,
   findWrongRefusals,
   findWrongWarnings,
 } from './overload.js';
@@ -135,7 +135,7 @@ const WRONGS = [
   findAlarms,
   findStaleHolders,
   findWrongShelves,
-  findStarvedCalls,
+  findStarvedCalls, findStarvedTicks,
   findWrongRefusals,
   findWrongWarnings,
   findLostSums,

@@ -2,6 +2,7 @@
 import type { Note, Tally } from '../story/notes.js';
 import type { Findings } from './finding.js';
 import type { Journal, Span } from './journal.js';
+import { listRuns } from './runs.js';
 
 export const IDLE_GROWTH_MAX = 1.5;
 /** The processes may need this much more in the last third of the rounds than in the third before. */
@@ -51,6 +52,15 @@ export function* findStarvedCalls(journal: Journal): Findings {
     ];
     for (const kind of starved) yield { fault: `an overload starves ${kind}`, evidence: { round, from } };
   }
+}
+
+/** A run may take long, because it makes calls itself. The next one then begins within a period and a half. */
+export function* findStarvedTicks(journal: Journal): Findings {
+  const [came, left] = findOverload(journal);
+  const runs = listRuns(journal).filter(({ job, dueAt }) => job === 'report' && dueAt > came && dueAt < left);
+  for (const [index, run] of runs.entries())
+    if (run.at > Math.max(run.dueAt, runs[index - 1]?.endedAt ?? 0) + 1.5 * journal.story.setup.periodMs)
+      yield { fault: 'an overload holds a tick up', evidence: run };
 }
 
 export function* findWrongRefusals(journal: Journal): Findings {
