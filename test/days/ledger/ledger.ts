@@ -44,7 +44,8 @@ import {
 import {
   findGrowth,
   findLostSums,
-  findStarvedCalls, findStarvedTicks,
+  findStarvedCalls,
+  findStarvedTicks,
   findWrongRefusals,
   findWrongWarnings,
 } from './overload.js';
@@ -135,7 +136,8 @@ const WRONGS = [
   findAlarms,
   findStaleHolders,
   findWrongShelves,
-  findStarvedCalls, findStarvedTicks,
+  findStarvedCalls,
+  findStarvedTicks,
   findWrongRefusals,
   findWrongWarnings,
   findLostSums,

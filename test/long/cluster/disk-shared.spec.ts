@@ -72,19 +72,19 @@ async function expectNoLossInRestarts(cluster: DiskCluster, settings: Record<str
 }
 
 // The processes have load only shortly before they end, and mostly wait for each other, so the clusters run at once.
-it.concurrent.each([
-  [1, 1],
-  [2, 2],
-  [3, 1],
-  [3, 2],
-])('%i processes with a sizeMin of %i lose nothing', (size, sizeMin) =>
-  DiskCluster.using(size, (cluster) =>
-    expectNoLossInRestarts(cluster, { CLUSTER_SIZE_MIN: String(sizeMin) }),
-  ),
-);
+describeRedis('processes on one directory', () => {
+  it.concurrent.each([
+    [1, 1],
+    [2, 2],
+    [3, 1],
+    [3, 2],
+  ])('%i processes with a sizeMin of %i lose nothing', (size, sizeMin) =>
+    DiskCluster.using(size, (cluster) =>
+      expectNoLossInRestarts(cluster, { CLUSTER_SIZE_MIN: String(sizeMin) }),
+    ),
+  );
 
-describeRedis('with a lease in Redis', () => {
-  it.concurrent('2 processes lose nothing', () =>
+  it.concurrent('2 processes with a lease in Redis lose nothing', () =>
     DiskCluster.using(2, (cluster) => withRedisLease(cluster, expectNoLossInRestarts)),
   );
 });

@@ -3,18 +3,16 @@ import { playOnEngine } from '../../support/engine-days.js';
 import { writeUpdate } from '../../support/loaded-stories.js';
 import { expectWorkDone } from '../../support/real-days.js';
 import { playUpdateOnMesh } from '../../support/update-days.js';
-import { ENGINES } from '../../system/engines/engines.js';
+import { describeAllEngines, pickEngines } from '../../system/engines/engines.js';
 
-it.concurrent('a mesh rolls under new names, with its leader first', async () => {
-  const story = writeUpdate({ backend: 'disks' }, 'startFirst', 'first');
-  expectWorkDone(await playUpdateOnMesh('update under new names', story));
-});
-
-for (const engine of ENGINES.filter(({ name }) => name === 'etcd' || name === 'NATS'))
-  engine.describe(`a cluster on ${engine.name}`, () => {
-    it.concurrent('rolls under new names, with its leader last', async () => {
-      expectWorkDone(
-        await playOnEngine('update', writeUpdate({ backend: 'engine' }, 'startFirst', 'last'), engine),
-      );
-    });
+describeAllEngines('an update under new names', () => {
+  it.concurrent('works on a mesh, with its leader first', async () => {
+    const story = writeUpdate({ backend: 'disks' }, 'startFirst', 'first');
+    expectWorkDone(await playUpdateOnMesh('update under new names', story));
   });
+
+  it.concurrent.each(pickEngines('etcd', 'NATS'))('works on $name, with its leader last', async (engine) => {
+    const story = writeUpdate({ backend: 'engine' }, 'startFirst', 'last');
+    expectWorkDone(await playOnEngine('update', story, engine));
+  });
+});

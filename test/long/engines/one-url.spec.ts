@@ -4,13 +4,11 @@ import { join } from 'node:path';
 import type { Journal } from '../../days/ledger/journal.js';
 import type { Venue } from '../../days/real/engine-wiring.js';
 import type { Story } from '../../days/story/story.js';
-import { ENGINES, type Engine } from '../../system/engines/engines.js';
-import { ETCD } from '../../system/engines/etcd-server.js';
-import { NATS, startNats } from '../../system/engines/nats-server.js';
+import { describeAllEngines, ENGINES, type Engine } from '../../system/engines/engines.js';
+import { startNats } from '../../system/engines/nats-server.js';
 import { Scope } from '../../system/engines/nodes.js';
-import { isInstalled, PostgresServer, startPgBouncer, urlOf } from '../../system/engines/postgres-server.js';
-import { REDIS_PROGRAM, startRedis } from '../../system/engines/redis-server.js';
-import { describeWith } from '../../system/engines/server-process.js';
+import { PostgresServer, startPgBouncer, urlOf } from '../../system/engines/postgres-server.js';
+import { startRedis } from '../../system/engines/redis-server.js';
 import { ServiceAddress } from '../../system/engines/service-address.js';
 import { ISOLATED, playOnEngine, playOnVenue } from '../../support/engine-days.js';
 import { act, ROLL_CALL, UNTIMED, writeLoadedStory } from '../../support/loaded-stories.js';
@@ -47,7 +45,7 @@ async function prepareRedis(scope: Scope): Promise<Omit<Venue, 'latencyMs'>> {
   return { server: scope.own(await startRedis()), urlAt: (port) => `redis://127.0.0.1:${port}` };
 }
 
-describeWith('the four engines', [ETCD, NATS, REDIS_PROGRAM, isInstalled].every(Boolean))('one URL', () => {
+describeAllEngines('one URL', () => {
   it.concurrent(
     'has the run of a frozen leader repeated by another replica, and no other run (C3)',
     async () => {

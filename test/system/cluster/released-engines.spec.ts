@@ -1,13 +1,15 @@
 /** A loaded cluster of the last release that runs on one URL rolls to the current build, and back. */
-import { ENGINES } from '../engines/engines.js';
+import { describeAllEngines, pickEngines } from '../engines/engines.js';
 import { playOnEngine } from '../../support/engine-days.js';
 import { writeUpdate } from '../../support/loaded-stories.js';
 import { expectWorkDone } from '../../support/real-days.js';
 
-for (const engine of ENGINES.filter(({ name }) => name === 'PostgreSQL' || name === 'Redis'))
-  engine.describe(`a loaded cluster of the last release on ${engine.name}`, () => {
-    it.concurrent('rolls to the current build and back', async () => {
+describeAllEngines('a loaded cluster of the last release', () => {
+  it.concurrent.each(pickEngines('PostgreSQL', 'Redis'))(
+    'rolls to the current build and back on $name',
+    async (engine) => {
       const story = writeUpdate({ backend: 'engine' }, 'startFirst', 'last');
       expectWorkDone(await playOnEngine('update', story, engine));
-    });
-  });
+    },
+  );
+});

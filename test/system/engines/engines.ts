@@ -16,11 +16,11 @@ import {
   type PostgresOptions,
 } from '@nest-cluster/postgres';
 import { redis, redisEngine, redisLease, redisStore, type RedisOptions } from '@nest-cluster/redis';
-import { describeEtcd, startEtcd, startEtcdCluster, urlOf as etcdUrl } from './etcd-server.js';
-import { describeNats, startNats, startNatsCluster } from './nats-server.js';
-import { describePostgres, PostgresServer, urlOf as postgresUrl } from './postgres-server.js';
-import { describeRedis, startRedis } from './redis-server.js';
-import type { Describe, ServerProcess } from './server-process.js';
+import { describeEtcd, ETCD, startEtcd, startEtcdCluster, urlOf as etcdUrl } from './etcd-server.js';
+import { describeNats, NATS, startNats, startNatsCluster } from './nats-server.js';
+import { describePostgres, isInstalled, PostgresServer, urlOf as postgresUrl } from './postgres-server.js';
+import { describeRedis, REDIS_PROGRAM, startRedis } from './redis-server.js';
+import { describeWith, type Describe, type ServerProcess } from './server-process.js';
 
 export type EngineServer = Pick<ServerProcess, 'port' | 'kill' | 'start' | 'close'> & {
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
@@ -100,4 +100,14 @@ export const ENGINES: readonly Engine[] = [
 
 export function describeEngines(define: (engine: Engine) => void): void {
   for (const engine of ENGINES) engine.describe(engine.name, () => define(engine));
+}
+
+/** Jest runs only the tests of one `describe` at once, so tests that mostly wait share this one. */
+export const describeAllEngines = describeWith(
+  'the four engines',
+  [ETCD, NATS, REDIS_PROGRAM, isInstalled].every(Boolean),
+);
+
+export function pickEngines(...names: readonly string[]): Engine[] {
+  return ENGINES.filter(({ name }) => names.includes(name));
 }

@@ -1,10 +1,5 @@
 /** Replicas that can reach only their engine (G1). The long tests have more of them, and more faults. */
-import { ENGINES, type Engine } from '../engines/engines.js';
-import { ETCD } from '../engines/etcd-server.js';
-import { NATS } from '../engines/nats-server.js';
-import { isInstalled } from '../engines/postgres-server.js';
-import { REDIS_PROGRAM } from '../engines/redis-server.js';
-import { describeWith } from '../engines/server-process.js';
+import { describeAllEngines, ENGINES, type Engine } from '../engines/engines.js';
 import { ISOLATED, playOnEngine } from '../../support/engine-days.js';
 import { act, listDownReasons, ROLL_CALL, UNTIMED, writeLoadedStory } from '../../support/loaded-stories.js';
 import { expectWorkDone } from '../../support/real-days.js';
@@ -16,7 +11,7 @@ const story = writeLoadedStory(
 );
 
 // Most of the time is spent waiting for leases and sessions, so the engines run at once.
-describeWith('the four engines', [ETCD, NATS, REDIS_PROGRAM, isInstalled].every(Boolean))('one URL', () => {
+describeAllEngines('one URL', () => {
   it.concurrent.each(ENGINES)(
     '$name works with two replicas, and with the one that is left after a kill',
     async (engine: Engine) => {
