@@ -12,7 +12,7 @@ async function expectScaling(engine: Engine, most: number): Promise<void> {
   // Half of the engines have jobs that run at most once.
   const options = ['Redis', 'etcd'].includes(engine.name) ? ({ guarantee: 'atMostOnce' } as const) : {};
   const story = {
-    ...writeLoadedStory({ backend: 'engine', size: 1, pace: 5, ...UNTIMED }, ...acts),
+    ...writeLoadedStory({ backend: 'engine', size: 1, pace: 2, ...UNTIMED }, ...acts),
     options,
   };
   const journal = await playOnEngine('scaling', story, engine, ISOLATED);
