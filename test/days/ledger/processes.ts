@@ -20,7 +20,8 @@ export function* findBrokenProcesses(journal: Journal): Findings {
       .listDisturbances(at, exit)
       .some((fault) => fault.pid === pid || fault.pid === 0 || !hasEngine(journal.story.setup));
     const excuse = exit - at < SIGKILL_MS && isStalled ? 'lastWrites' : undefined;
-    if (exit - at > SHUTDOWN_MS && !journal.was('blocked', at, exit, pid))
+    const ownMs = exit - at - (journal.story.setup.destroyMs ?? 0);
+    if (ownMs > SHUTDOWN_MS && !journal.was('blocked', at, exit, pid))
       yield { fault: 'a shutdown outlasts its timeout', evidence: { pid, at, exit }, excuse };
   }
 }
