@@ -26,7 +26,7 @@ const FAILOVER = writeLoadedStory(
   ROLL_CALL,
 );
 
-async function play(
+async function expectSurvival(
   name: string,
   story: Story,
   prepare: (scope: Scope) => Promise<Omit<Venue, 'latencyMs'>>,
@@ -56,7 +56,7 @@ describeAllEngines('one URL', () => {
         act({ type: 'block', who: 'leader' }, FREEZE_MS),
         ROLL_CALL,
       );
-      const journal = await play('frozen run', story, prepareRedis);
+      const journal = await expectSurvival('frozen run', story, prepareRedis);
       const [frozen] = journal.list('blocked');
       const runs = journal.list('began').filter(({ key }) => key.startsWith('batch'));
       expect(runs.map(({ pid }) => pid === frozen?.pid)).toEqual([true, false]);
@@ -80,12 +80,12 @@ describeAllEngines('one URL', () => {
     'Redis survives a restart without its data, also one that a holder does not notice',
     async () => {
       const story = writeLoadedStory(SETUP, ROLL_CALL, act({ type: 'wipe' }), ROLL_CALL);
-      await play('wipe', story, prepareRedis);
+      await expectSurvival('wipe', story, prepareRedis);
     },
   );
 
   it.concurrent('a single NATS server survives a power failure that loses the last writes', async () => {
-    await play('power failure', FAILOVER, async (scope) => {
+    await expectSurvival('power failure', FAILOVER, async (scope) => {
       const server = scope.own(await startNats());
       const [data, synced] = [join(server.folder, 'jetstream'), join(server.folder, 'synced')];
       async function cutReplica(): Promise<() => Promise<void>> {
@@ -103,7 +103,7 @@ describeAllEngines('one URL', () => {
   });
 
   it.concurrent('PostgreSQL survives a fail-over to a standby that lacks the last writes', async () => {
-    await play('fail-over', FAILOVER, async (scope) => {
+    await expectSurvival('fail-over', FAILOVER, async (scope) => {
       const primary = scope.own(await PostgresServer.start());
       const standby = scope.own(await primary.standby());
       const address = scope.own(await ServiceAddress.start(primary.port));
@@ -125,7 +125,7 @@ describeAllEngines('one URL', () => {
       ROLL_CALL,
       act({ type: 'resize', to: 1, how: 'kill' }),
     );
-    await play('pooler', story, async (scope) => {
+    await expectSurvival('pooler', story, async (scope) => {
       const { port } = scope.own(await PostgresServer.start());
       return { server: scope.own(await startPgBouncer(port)), urlAt: urlOf };
     });

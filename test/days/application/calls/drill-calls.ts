@@ -37,7 +37,8 @@ export class DrillCalls implements Record<DrillVerb, (call: Call) => unknown> {
     const lock = await this.locks.acquire('vault', { waitMs: 0, ...(losesData && UNWATCHED) });
     if (lock === null) return false;
     holdRight(this.world, 'vault', lock, () => this.keepVault(lock))
-      .finally(() => lock.release())
+      .catch(() => undefined)
+      .then(() => lock.release())
       .catch(() => undefined);
     return true;
   }
