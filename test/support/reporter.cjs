@@ -29,7 +29,7 @@ module.exports = class {
     if (lacking > 0) this.error = new Error(`${lacking} tests were skipped`);
     const count = `${numPassedTests} passed, ${numFailedTests + numRuntimeErrorTestSuites + lacking} failed`;
     // Jest prints its own summary after this reporter has ended.
-    process.once('exit', () => console.log([...slow, ...skipped, ...failures, count].join('\n')));
+    process.once('exit', () => console.error([...slow, ...skipped, ...failures, count].join('\n')));
   }
 
   getLastError() {
