@@ -1,6 +1,5 @@
 /** The write must end within its deadline, which it misses on shared cores. */
 import { randomUUID } from 'node:crypto';
-import postgresJs from 'postgres';
 import { entryStore } from '@nest-cluster/postgres/internal';
 import { PostgresServer, urlOf } from '../../system/engines/postgres-server.js';
 import { replace } from '../../system/engines/replace.js';
