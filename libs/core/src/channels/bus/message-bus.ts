@@ -10,7 +10,7 @@ import { joinParts, type EncodedParts } from '../../codecs/value-encoder.js';
 import { readBusFrame } from '../../codecs/bus-reader.js';
 import { StoreValue } from '../../codecs/store-value.js';
 import type { BusMessage, BusMessageOf, RequestRoute } from '../../codecs/bus-format.js';
-import type { ChannelListener, Links } from '../links.js';
+import type { Channel, ChannelListener, Links } from '../links.js';
 import { FrameAudience, ONE_NODE, type AddressedMessage, type Audience } from './audience.js';
 import type { AwaitedWrites } from './awaited-writes.js';
 import { FormerLeaders } from './former-leaders.js';
@@ -73,13 +73,14 @@ export class MessageBus {
     const { self, links, handlers, writes, runtime } = config;
     const dropped = (topic: string) => this.counts.dropped(topic);
     this.publications = new Publications(self.incarnation, handlers);
-    this.outbox = new Outbox(
-      links.channel('bus', this.channelListener()),
-      runtime,
-      handlers,
-      dropped,
-      writes,
-    );
+    const channel = links.channel('bus', this.channelListener());
+    const sending: Channel = {
+      // An engine publishes a frame for several nodes to all, also to those that will get the early messages when this node meets them.
+      send: (to, frame) => channel.send(to, this.early?.size ? frame.subarray() : frame),
+      backlog: (to) => channel.backlog(to),
+      protocol: (peer) => channel.protocol(peer),
+    };
+    this.outbox = new Outbox(sending, runtime, handlers, dropped, writes);
     this.held = new HeldMessages(
       writes,
       {
