@@ -2,11 +2,14 @@
 // of its start.
 import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folder = join(root, 'apps/demo/dist/bundle');
+
+/** Smaller bundles, such as those of the workers, compile quickly. */
+const CACHED_BYTES_MIN = 1_000_000;
 
 /** Optional dependencies of Nest and terminus that are not installed. */
 const MISSING = ['@fastify', '@grpc', '@mikro-orm', '@nestjs/axios', '@nestjs/mongoose', '@nestjs/sequelize']
@@ -129,7 +132,22 @@ async function writeBundles(
     write: false,
   });
   await mkdir(outdir, { recursive: true });
-  for (const { path, contents } of outputFiles.toReversed()) await replaceFile(path, contents);
+  for (const { path, contents } of outputFiles.toReversed())
+    if (options.splitting || contents.length < CACHED_BYTES_MIN) await replaceFile(path, contents);
+    else await writeCachedProgram(path, contents);
+}
+
+/** V8's cache of compiled code saves a fifth of a start. It is written at once, because tests kill their nodes. */
+async function writeCachedProgram(path: string, contents: Uint8Array): Promise<void> {
+  const body = `${basename(path, '.js')}.body.js`;
+  await replaceFile(join(dirname(path), body), contents);
+  await replaceFile(
+    path,
+    `import { enableCompileCache, flushCompileCache } from 'node:module';
+enableCompileCache(${JSON.stringify(join(dirname(path), 'compiled'))});
+await import('./${body}');
+flushCompileCache();`,
+  );
 }
 
 /** Another run of tests may be starting a node, which would read a half-written bundle as an empty program, and end. */

@@ -155,7 +155,7 @@ function writeSetup(tracer: string): string {
     code.includes(`from '@${sdk}/`),
   );
   if (setup === undefined) throw new Error(`the manual has no setup of ${sdk}`);
-  const folder = mkdtempSync(join(installDependencies(`../long/${sdk}`), 'setup-'));
+  const folder = mkdtempSync(join(installDependencies(`../../long/package/${sdk}`), 'setup-'));
   scope.defer(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'instrument.mjs');
   writeFileSync(file, tracer === 'sentry' ? setup.replace('enableOpenTelemetrySetup: true,', '') : setup);

@@ -16,7 +16,7 @@ describePostgres('a schedule in a transaction', () => {
   let folder: string;
 
   beforeAll(async () => {
-    folder = installDependencies('../features/schedules/orms');
+    folder = installDependencies('../../features/schedules/orms');
     copyFileSync(
       join(__dirname, '../../features/schedules/orms/transactions.mjs'),
       join(folder, 'transactions.mjs'),
@@ -97,7 +97,7 @@ describePostgres('a schedule in a transaction', () => {
     );
     for (const [at, code] of blocks.filter((block) => block.includes('class Orders')).entries())
       writeFileSync(join(sources, `orders-${at}.ts`), code);
-    const cwd = buildApplication('../features/schedules/orms', sources);
+    const cwd = buildApplication('../../features/schedules/orms', sources);
     scope.defer(() => rmSync(cwd, { recursive: true }));
     copyFileSync(join(__dirname, '../../features/schedules/orms/guide.mjs'), join(cwd, 'guide.mjs'));
     const { port } = scope.own(await PostgresServer.start());

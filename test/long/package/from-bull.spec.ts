@@ -119,7 +119,7 @@ describePostgres('the guide for the move from Bull', () => {
     'keeps large data in a row until its run has succeeded, with the pool of TypeORM as the engine',
     async () => {
       const [uploads = ''] = readBlocks(PAGE, 'Large data');
-      const cwd = buildProgram('../features/schedules/orms', 'uploads', { uploads });
+      const cwd = buildProgram('../../features/schedules/orms', 'uploads', { uploads });
       const url = urlOf(scope.own(await PostgresServer.start()).port);
       expect(await readOutput(cwd, url)).toEqual({ scheduled: ['large'], imported: [2e6, 2e6], rows: 0 });
     },

@@ -19,7 +19,7 @@ describePostgres('Sentry', () => {
       swcrc: false,
       jsc: { target: 'es2022', parser: { syntax: 'typescript', decorators: true } },
     });
-    const sdk = join(installDependencies('../long/sentry'), 'sdk.mjs');
+    const sdk = join(installDependencies('../../long/package/sentry'), 'sdk.mjs');
     writeFileSync(sdk, "export * from '@sentry/nestjs';");
     const server = scope.own(await PostgresServer.start());
     const { stdout } = await promisify(execFile)(

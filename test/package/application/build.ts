@@ -39,7 +39,7 @@ const COMPILER = {
 
 /** Returns a new folder with `dist/main.js`. The caller removes it. */
 export function buildApplication(
-  manifest: NestVersion | 'one-process' | 'only-postgres' | '../features/schedules/orms',
+  manifest: NestVersion | 'one-process' | 'only-postgres' | '../../features/schedules/orms',
   sources = join(__dirname, 'src'),
 ): string {
   const folder = mkdtempSync(

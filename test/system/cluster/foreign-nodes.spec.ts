@@ -83,7 +83,7 @@ it('W3: change the secret by a rolling restart without losing a node', async () 
   } finally {
     await cluster.stop();
   }
-}, 180_000);
+});
 
 describe('foreign connections', () => {
   let cluster: DemoCluster;

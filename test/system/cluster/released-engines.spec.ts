@@ -9,7 +9,9 @@ describeAllEngines('a loaded cluster of the last release', () => {
     'rolls to the current build and back on $name',
     async (engine) => {
       const story = writeUpdate({ backend: 'engine' }, 'startFirst', 'last');
-      expectWorkDone(await playOnEngine('update', story, engine));
+      const journal = await playOnEngine('update', story, engine);
+      expectWorkDone(journal);
+      expect(journal.list('log').filter(({ text }) => text.includes('INCOMPLETE'))).toEqual([]);
     },
   );
 });

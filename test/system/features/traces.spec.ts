@@ -21,7 +21,7 @@ const scope = Scope.ofEachTest();
 
 async function expectLinkedTraces(url: string, hasTransactions: boolean): Promise<void> {
   const nodes = await forkNodes('traced-node.mjs', ['a', 'b'], {
-    SDK: installDependencies('../features/tracing/sdk'),
+    SDK: installDependencies('../../features/tracing/sdk'),
     CLUSTER_ENGINE: url,
     CLUSTER_SCHEDULES: 'indexed',
     CLUSTER_KEEP_RUNS_MS: '1h',
