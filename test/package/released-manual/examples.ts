@@ -37,7 +37,7 @@ export function unpackManual(version: string, folder: string): void {
     ...pages,
     'apps/examples',
     'test/docs',
-    'test/package/application/one-process/src',
+    'test/application/one-process/src',
     'package.json',
     'tsconfig.base.json',
   ]);
