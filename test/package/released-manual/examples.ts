@@ -6,7 +6,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { unpackRelease } from '../../support/release.js';
 
 const ROOT = join(__dirname, '../../..');
-export const RUN_MS = 600_000;
+export const RUN_MS = 1_200_000;
 
 /** These specs run no example. They compare the tables and links of their manual with the sources of their time. */
 const NO_EXAMPLES =

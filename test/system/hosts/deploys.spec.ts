@@ -1,5 +1,14 @@
 /** A deploy on separate hosts under load. `test/long/cluster/deploys.spec.ts` has further ones. */
-import { heal, playOnMesh, reach, split, start, stop, work, writeMeshStory } from '../../support/mesh-days.js';
+import {
+  heal,
+  playOnMesh,
+  reach,
+  split,
+  start,
+  stop,
+  work,
+  writeMeshStory,
+} from '../../support/mesh-days.js';
 import { expectWorkDone } from '../../support/real-days.js';
 
 it('V2, V4, V6: without a size, new nodes wait for old ones that they cannot reach, and the last of them has everything', async () => {
