@@ -10,6 +10,8 @@ const ENDINGS = ['\0', '\n!\n!'];
 const TRIALS = [
   { chars: 4_000, ms: 0.25 },
   { chars: 200_000, ms: 150 },
+  // A collection of the large heap that earlier specs have left can make one trial slow.
+  { chars: 200_000, ms: 150 },
 ];
 
 /** Returns the start of such a text. */
@@ -24,7 +26,7 @@ export function findSlowText(expression: RegExp): string | undefined {
   return undefined;
 }
 
-/** The long trial counts processor time, so a busy machine fails no expression. */
+/** The long trial counts the processor time of this thread, so a busy machine fails no expression. */
 function measureMs(expression: RegExp, text: string): number {
   const search = (): unknown => (expression.global ? text.replace(expression, '') : text.search(expression));
   if (text.length < 10_000) {
@@ -32,13 +34,13 @@ function measureMs(expression: RegExp, text: string): number {
     search();
     return performance.now() - begun;
   }
-  const before = process.cpuUsage();
+  const before = process.threadCpuUsage();
   try {
     runInNewContext('search()', { search }, { timeout: 1_500 });
   } catch {
     // The time until the interruption counts.
   }
-  return process.cpuUsage(before).user / 1_000;
+  return process.threadCpuUsage(before).user / 1_000;
 }
 
 function listRepetitions(expression: RegExp): Iterable<readonly [start: string, part: string]> {
