@@ -1,4 +1,4 @@
-# Publishes the commit of a tag such as v0.9.0. npm trusts this file (trusted publishing), so there is no token, and each package
+# Publishes the commit of a tag such as v0.10.0. npm trusts this file (trusted publishing), so there is no token, and each package
 # carries a signed statement of the commit and the run that built it (provenance).
 name: release
 

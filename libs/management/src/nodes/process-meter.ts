@@ -2,7 +2,7 @@
 import type { NodeReport } from '../openapi/response-types.js';
 
 /** That of the packages. A bundle has no `package.json` to read it from. */
-const VERSION = '0.9.0';
+const VERSION = '0.10.0';
 /** Shortest time over which the use of the processor is averaged, in seconds. */
 const WINDOW_SECONDS = 1;
 
