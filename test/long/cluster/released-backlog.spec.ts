@@ -1,4 +1,4 @@
-/** A backlog of the last release rolls to the current build, and each schedule ends as the changelog says. A deploy and a kill follow. */
+/** A backlog of the last release rolls to the current build, and each schedule ends as it would have there. A deploy and a kill follow. */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,6 +14,8 @@ import { until } from '../../support/until.js';
 
 const PROGRAM = 'backlog-node.mjs';
 const TEST_MS = 300_000;
+const DEFAULT_ATTEMPTS = 25;
+const MIRRORED = { CLUSTER_SCHEDULES: 'mirrored' };
 const scope = Scope.ofEachTest();
 
 interface Run {
@@ -32,9 +34,9 @@ class Shop {
     scope.defer(() => rmSync(join(this.journal, '..'), { recursive: true }));
   }
 
-  async add(program: string, count = 1): Promise<void> {
+  async add(program: string, count = 1, env: Record<string, string> = {}): Promise<void> {
     const names = Array.from({ length: count }, () => `shop${this.started++}`);
-    const added = await forkNodes(program, names, { ...this.env, JOURNAL: this.journal });
+    const added = await forkNodes(program, names, { ...this.env, ...env, JOURNAL: this.journal });
     for (const node of added) scope.defer(() => node.end());
     this.nodes.push(...added);
     await green(added);
@@ -79,7 +81,7 @@ async function rollBacklog(env: Record<string, string>): Promise<boolean> {
   writeFileSync(`${shop.journal}.down`, '');
   for (const name of ['retrying', 'failed']) await shop.call('schedule', 'charge', { name, delay: 0 });
   await shop.awaitCharge('retrying', 'retrying', 4);
-  await shop.awaitCharge('failed', 'failed', 5);
+  await shop.awaitCharge('failed', 'failed', DEFAULT_ATTEMPTS);
   await shop.call('pauseHandler', 'digest');
   const startAt = Date.now() + 3_000;
   for (const name of ['held', 'paused'])
@@ -110,7 +112,7 @@ async function rollBacklog(env: Record<string, string>): Promise<boolean> {
     await shop.stop(await shop.findLeader(), signal);
     await until('it is repeated', () => shop.runsOf(signal).length > 1, 120_000);
   }
-  await shop.awaitCharge('failed', 'failed', 5);
+  await shop.awaitCharge('failed', 'failed', DEFAULT_ATTEMPTS);
   expect([shop.runsOf('held'), shop.runsOf('paused')]).toEqual([
     [{ name: 'held', scheduledAt: startAt }],
     [],
@@ -140,10 +142,9 @@ for (const engine of ENGINES.filter(({ name }) => ['PostgreSQL', 'Redis'].includ
       return { CLUSTER_ENGINE: engine.urlAt(server.port) };
     }
 
-    it.each([{}, { CLUSTER_SCHEDULES: 'indexed' }] as Record<string, string>[])(
+    it.each([{}, MIRRORED] as Record<string, string>[])(
       'with %j keeps its backlog',
-      async (env) =>
-        expect(await rollBacklog({ ...(await startServer()), ...env })).toBe('CLUSTER_SCHEDULES' in env),
+      async (env) => expect(await rollBacklog({ ...(await startServer()), ...env })).toBe(env !== MIRRORED),
       TEST_MS,
     );
 
@@ -163,10 +164,10 @@ for (const engine of ENGINES.filter(({ name }) => ['PostgreSQL', 'Redis'].includ
     );
 
     it(
-      'that the last release has run for a moment is not new',
+      'that the last release has run for a moment without the index is not new',
       async () => {
         const shop = new Shop(await startServer());
-        await shop.add(programOfRelease(LAST_RELEASE, PROGRAM));
+        await shop.add(programOfRelease(LAST_RELEASE, PROGRAM), 1, MIRRORED);
         await shop.stop(shop.nodes[0]!, 'SIGTERM');
         await shop.add(PROGRAM);
         await shop.findLeader();
