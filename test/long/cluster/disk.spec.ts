@@ -60,7 +60,7 @@ it.concurrent('a bundle says what it lacks, and then keeps its data', () =>
     const schedule = 'node_modules/@nestjs/schedule';
     symlinkSync(join(__dirname, '../../..', schedule), join(alone, schedule));
     writeFileSync(join(alone, 'package.json'), '{ "type": "module" }');
-    ['disk-node.js', 'nest-cluster-worker.js'].forEach(add);
+    ['disk-node.js', 'disk-node.body.js', 'nest-cluster-worker.js'].forEach(add);
     cluster.program = join(alone, 'disk-node.js');
     const inCode = { CLUSTER_STORE_DIRECTORY: '', DIRECTORY_IN_CODE: cluster.directory(0) };
 
