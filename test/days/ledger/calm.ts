@@ -7,6 +7,8 @@ import { overlaps, remember, type Journal, type Span } from './journal.js';
 export const RECOVERY_MS = 25_000;
 /** The same for a start, a stop or a change of the leader. */
 const HANDOVER_MS = 6_000;
+/** How long a node with more leader-only methods must have been up before the leader yields to it (L13). */
+const PROVEN_MS = 30_000;
 
 /** What the usual latency of the day may add to a guaranteed time. */
 export function measureSlack({ story }: Journal): number {
@@ -61,6 +63,20 @@ export function canDecide(journal: Journal, from: number, to: number, gone: numb
   return isAlone && others.length >= (hasEngine(journal.story.setup) ? 1 : 2);
 }
 
+/** Only the workers have the listener of the catalog, so an API process ends its term for one of them. */
+function listYields(journal: Journal): Note<'gave'>[] {
+  if (journal.story.setup.catalog === undefined) return [];
+  const launches = journal.list('launched');
+  const hasProvenWorker = (at: number): boolean =>
+    launches.some(
+      (launch) => !launch.isApi && launch.at + PROVEN_MS <= at && journal.findStop(launch.pid) > at,
+    );
+  return launches
+    .filter(({ isApi }) => isApi)
+    .flatMap(({ pid }) => journal.list('gave', pid))
+    .filter(({ right, at }) => right === 'feed' && hasProvenWorker(at));
+}
+
 const listChanges = remember((journal): Span[] => {
   const launches = journal.list('launched');
   return [
@@ -73,6 +89,7 @@ const listChanges = remember((journal): Span[] => {
       return [journal.findStop(pid), Math.max(at, replacedAt) + (how === 'stop' ? HANDOVER_MS : RECOVERY_MS)];
     }),
     ...journal.listRequests('stepDown').map(({ at }): Span => [at, at + RECOVERY_MS]),
+    ...listYields(journal).map(({ at }): Span => [at, at + HANDOVER_MS]),
     ...journal.list('troubled').map(({ at, until }): Span => [at, until + HANDOVER_MS]),
   ];
 });

@@ -65,8 +65,12 @@ const refuse = (id: number): Line[] => [
   [id, { type: 'refused', id, code: 'CLUSTER_BUSY' }],
 ];
 
-function judge(lines: readonly Line[], recipes: readonly Recipe[] = [], seed = setup.seed): string[] {
-  const journal = new Journal({ setup: { ...setup, seed }, recipes, options: {}, acts: [] });
+function judge(
+  lines: readonly Line[],
+  recipes: readonly Recipe[] = [],
+  changes: Partial<Setup> = {},
+): string[] {
+  const journal = new Journal({ setup: { ...setup, ...changes }, recipes, options: {}, acts: [] });
   const frame: Fact[] = [
     { type: 'launched', name: 'a', isApi: false, ...code },
     { type: 'opened' },
@@ -280,7 +284,7 @@ describe('on a day with chores', () => {
     [['a listener misses a key'], seen],
     [['a listener gets a change twice without a cause'], [...seen, ...shipped, step(9, 'shipment')]],
   ])('finds %j', (faults, lines) => {
-    expect(judge([step(1, 'task'), ...lines], [], 17)).toEqual(faults);
+    expect(judge([step(1, 'task'), ...lines], [], { seed: 17 })).toEqual(faults);
   });
 
   it.each([
@@ -294,7 +298,9 @@ describe('on a day with chores', () => {
       [14, { type: 'skewed', byMs, until: 50_000 }],
       step(20 - byMs / 1_000, 'chime'),
     ];
-    expect(judge(lines, [], 17).includes('a tick of a @Cron() starts twice, or early')).toBe(isFault);
+    expect(judge(lines, [], { seed: 17 }).includes('a tick of a @Cron() starts twice, or early')).toBe(
+      isFault,
+    );
   });
 
   it.each([
@@ -307,10 +313,30 @@ describe('on a day with chores', () => {
       [-80, { type: 'exited', how: 'kill' }, 2],
       [2, { ...launched, name }, 3],
     ];
-    const faults = judge([...restart, step(1, 'task'), ...seen, ...shipped, step(9, 'shipment')], [], 17);
+    const faults = judge([...restart, step(1, 'task'), ...seen, ...shipped, step(9, 'shipment')], [], {
+      seed: 17,
+    });
     expect(faults.includes('a listener gets a change twice without a cause')).toBe(isCauseless);
   });
 });
+
+it.each([
+  [false, 35, true, true],
+  [true, 25, true, true],
+  [true, 35, false, true],
+  [true, 35, true, false],
+])(
+  'L13: judges a step down as needless: %s, after %i s, on an API process: %s, with a catalog: %s',
+  (isNeedless, second, isApi, hasCatalog) => {
+    const lines: Line[] = [
+      [1, { type: 'launched', name: 'b', isApi, ...code }, 2],
+      [1, green, 2],
+      [second, { type: 'gave', right: 'feed', token: 1 }, 2],
+    ];
+    const faults = judge(lines, [], hasCatalog ? { catalog: { callMs: 5, busyMs: 0 } } : {});
+    expect(faults.includes('the feed is lost in a calm')).toBe(isNeedless);
+  },
+);
 
 describe('in a loaded story', () => {
   const published = [1, 2, 3].flatMap((id) => answer(id, 'publish'));
