@@ -17,6 +17,8 @@ import { readPages } from '../../docs/pages.js';
 
 const ROOT = join(__dirname, '../../..');
 const RUN_MS = 400_000;
+/** Without a name, a node may never start. Its test must then fail before the run is ended. */
+const TEST_MS = 90_000;
 const ROW =
   /^\| `(\S+?)(?:\(\))?` +\| (read|patched|set) +\|.*\]\(\.\.\/\.\.\/(\S+)\) +\|.*\]\(\.\.\/\.\.\/(\S+) '(.+)'\) +\|$/;
 const lines = readPages('internals/private-apis')
@@ -50,6 +52,7 @@ function runTests(spec: string, title: string) {
     '--ignoreProjects=Redis',
     '--runInBand',
     '--forceExit',
+    `--testTimeout=${TEST_MS}`,
     '--json',
   ];
   const report = join(copy, 'report.json');
