@@ -257,7 +257,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: "if (kind !== 'run'",
     to: '$& && !PLANTED',
     fault: 'before the work of the last one',
-    seed: 204,
+    seed: 451,
   },
   'a lease is never released': {
     file: `${CORE}/leadership/leader-term.ts`,
@@ -457,7 +457,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'let { name } = timer;',
     to: '$& if (PLANTED) name += this.runtime.id();',
     fault: 'a tick of a @Cron() starts twice',
-    seed: 40,
+    seed: 44,
   },
   'an @Interval() begins anew on each node': {
     file: TIMER_JOB,
@@ -520,7 +520,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     from: 'new Set(done)',
     to: 'new Set(PLANTED ? [] : done)',
     fault: 'a listener gets an item twice',
-    seed: 127,
+    seed: 1_332,
   },
   'a key does not wait after a break': {
     file: `${CORE}/leader-work/listener-term.ts`,
