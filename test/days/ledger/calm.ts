@@ -9,6 +9,8 @@ export const RECOVERY_MS = 25_000;
 const HANDOVER_MS = 6_000;
 /** How long a node with more leader-only methods must have been up before the leader yields to it (L13). */
 const PROVEN_MS = 30_000;
+/** A leader hands over when its task has kept failing for so long. */
+const FAILING_TASK_MS = 60_000;
 
 /** What the usual latency of the day may add to a guaranteed time. */
 export function measureSlack({ story }: Journal): number {
@@ -77,6 +79,20 @@ function listYields(journal: Journal): Note<'gave'>[] {
     .filter(({ right, at }) => right === 'feed' && hasProvenWorker(at));
 }
 
+function listHandoversOfTasks(journal: Journal): Note<'gave'>[] {
+  const hasFailed = ({ pid, token, at }: Note<'gave'>): boolean =>
+    journal
+      .list('chore', pid)
+      .some(
+        (note) =>
+          note.chore === 'task' &&
+          note.step === 'threw' &&
+          note.id === token &&
+          note.at + FAILING_TASK_MS <= at,
+      );
+  return journal.list('gave').filter((end) => end.right === 'feed' && hasFailed(end));
+}
+
 const listChanges = remember((journal): Span[] => {
   const launches = journal.list('launched');
   return [
@@ -89,7 +105,10 @@ const listChanges = remember((journal): Span[] => {
       return [journal.findStop(pid), Math.max(at, replacedAt) + (how === 'stop' ? HANDOVER_MS : RECOVERY_MS)];
     }),
     ...journal.listRequests('stepDown').map(({ at }): Span => [at, at + RECOVERY_MS]),
-    ...listYields(journal).map(({ at }): Span => [at, at + HANDOVER_MS]),
+    ...[...listYields(journal), ...listHandoversOfTasks(journal)].map(({ at }): Span => [
+      at,
+      at + HANDOVER_MS,
+    ]),
     ...journal.list('troubled').map(({ at, until }): Span => [at, until + HANDOVER_MS]),
   ];
 });

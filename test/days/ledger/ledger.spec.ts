@@ -338,6 +338,33 @@ it.each([
   },
 );
 
+it.each([
+  [true, 61],
+  [false, 62],
+])('judges a step down as needless: %s, in second %i, after a task has thrown', (isNeedless, second) => {
+  const faults = judge([
+    [2, { type: 'chore', chore: 'task', step: 'threw', id: 1 }],
+    [second, { type: 'gave', right: 'feed', token: 1 }],
+  ]);
+  expect(faults.includes('the feed is lost in a calm')).toBe(isNeedless);
+});
+
+it.each([
+  [true, 'seen'],
+  [false, 'began'],
+] as const)(
+  'expects a starting leader to step down: %s, after the step %s of its listener',
+  (isExpected, step) => {
+    const faults = judge([
+      [1, { type: 'launched', name: 'b', isApi: false, ...code }, 2],
+      [2, { type: 'led', token: 1 }, 2],
+      [8, { type: 'item', step, key: 'item-1', id: 1 }, 2],
+      [9, { type: 'led', token: 1 }, 2],
+    ]);
+    expect(faults.includes('a starting leader does not step down')).toBe(isExpected);
+  },
+);
+
 describe('in a loaded story', () => {
   const published = [1, 2, 3].flatMap((id) => answer(id, 'publish'));
   const hear = (...ids: number[]): Line[] => ids.map((id) => [id, { type: 'heard', id }]);
@@ -355,6 +382,11 @@ describe('in a loaded story', () => {
   const shelves = (...items: string[]): Line[] => [
     ...answer(1, 'shelve'),
     [5, { type: 'listed', what: 'shelves', items }],
+  ];
+  const wipe: Line[] = [
+    [3, { type: 'act', deed: 'wipe', ms: 0 }, 0],
+    [3, { type: 'forgot', since: 0 }, 0],
+    [4, { type: 'gave', right: 'vault', token: 1 }],
   ];
   const outage: Line = [3, { type: 'disturbed', how: 'outage', until: 8_000 }];
 
@@ -379,6 +411,11 @@ describe('in a loaded story', () => {
       'a node logs a fault of its own',
       [[2, { type: 'log', text: 'a peer sent invalid data' }]],
       [[2, { type: 'log', text: 'the job failed' }]],
+    ],
+    [
+      'the vault is granted soon after a wipe',
+      [vault(2, 1), ...wipe, vault(12, 2)],
+      [vault(2, 1), ...wipe, vault(13, 2)],
     ],
     [
       'a lock is held after its successor has it',

@@ -26,7 +26,13 @@ import {
   findWrongCounts,
   findWrongSessions,
 } from './data.js';
-import { findAlarms, findIdleConnections, findStaleHolders, findWrongShelves } from './drills.js';
+import {
+  findAlarms,
+  findEarlyGrants,
+  findIdleConnections,
+  findStaleHolders,
+  findWrongShelves,
+} from './drills.js';
 import { findRepeatedEvents, findWrongDepartures, findWrongGroups, findWrongMembers } from './events.js';
 import type { Finding } from './finding.js';
 import { findWrongHistory } from './history.js';
@@ -135,6 +141,7 @@ const WRONGS = [
   findWrongDepartures,
   findAlarms,
   findStaleHolders,
+  findEarlyGrants,
   findWrongShelves,
   findStarvedCalls,
   findStarvedTicks,

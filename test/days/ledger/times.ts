@@ -80,8 +80,13 @@ export function* findStartingLeaders(journal: Journal): Findings {
     if (journal.list('opened', led.pid).some(({ at }) => at <= led.at)) continue;
     const since = led.at - STEP_DOWN_MS - measureSlack(journal);
     const hasLed = journal.list('led', led.pid).some(({ at, token }) => token === led.token && at <= since);
+    // A listener that works off its backlog gets that hour too.
+    const isWorking = journal
+      .list('item', led.pid)
+      .some(({ step, at }) => step !== 'seen' && at >= since && at <= led.at);
     if (
       hasLed &&
+      !isWorking &&
       isSteady(journal, since, led.at) &&
       listWorking(journal, since, led.at).some(({ isHeld }) => !isHeld)
     )

@@ -277,7 +277,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     file: 'protocol/src/engine/locks/gate.ts',
     from: 'now.mono < this.known.opensAt',
     to: '$& && !PLANTED',
-    fault: 'two have the vault',
+    fault: 'the vault is granted soon after a wipe',
   },
   'the locks of this build have other names': {
     file: `${CORE}/locks/lock-names.ts`,
