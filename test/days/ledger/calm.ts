@@ -80,16 +80,13 @@ function listYields(journal: Journal): Note<'gave'>[] {
 }
 
 function listHandoversOfTasks(journal: Journal): Note<'gave'>[] {
-  const hasFailed = ({ pid, token, at }: Note<'gave'>): boolean =>
-    journal
+  const hasFailed = ({ pid, token, at }: Note<'gave'>): boolean => {
+    const times = journal
       .list('chore', pid)
-      .some(
-        (note) =>
-          note.chore === 'task' &&
-          note.step === 'threw' &&
-          note.id === token &&
-          note.at + FAILING_TASK_MS <= at,
-      );
+      .filter((note) => note.chore === 'task' && note.step === 'threw' && note.id === token && note.at <= at)
+      .map((note) => note.at);
+    return Math.max(...times) - Math.min(...times) >= FAILING_TASK_MS;
+  };
   return journal.list('gave').filter((end) => end.right === 'feed' && hasFailed(end));
 }
 

@@ -341,13 +341,17 @@ it.each([
 it.each([
   [true, 61],
   [false, 62],
-])('judges a step down as needless: %s, in second %i, after a task has thrown', (isNeedless, second) => {
-  const faults = judge([
-    [2, { type: 'chore', chore: 'task', step: 'threw', id: 1 }],
-    [second, { type: 'gave', right: 'feed', token: 1 }],
-  ]);
-  expect(faults.includes('the feed is lost in a calm')).toBe(isNeedless);
-});
+])(
+  'judges a step down as needless: %s, after a task has thrown in the seconds 2 and %i',
+  (isNeedless, second) => {
+    const faults = judge([
+      [2, { type: 'chore', chore: 'task', step: 'threw', id: 1 }],
+      [second, { type: 'chore', chore: 'task', step: 'threw', id: 1 }],
+      [63, { type: 'gave', right: 'feed', token: 1 }],
+    ]);
+    expect(faults.includes('the feed is lost in a calm')).toBe(isNeedless);
+  },
+);
 
 it.each([
   [true, 'seen'],
